@@ -98,7 +98,7 @@ set(folders
 if(TARGET muster_zeroc_ice)
   list(APPEND folders slice)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND folders muster/ice/base muster/ice/cluster muster/ice/runtime)
+    list(APPEND folders muster/ice/base muster/ice/message muster/ice/transport muster/ice/runtime)
   endif()
 endif()
 if(MUSTER_REGISTRY)

@@ -17,16 +17,16 @@
 
 namespace muster::apps {
 
-static int run(const config::show_text& command) {
+static int run(const show_text& command) {
   fmt::print("{}", command.text);
   return 0;
 }
 
-static int run(const config::run_registry& command) { return run_registry("muster registry", command.arguments); }
+static int run(const run_registry& command) { return run_registry_daemon("muster registry", command.arguments); }
 
-static int run(const config::run_agent& command) { return run_agent("muster agent", command.arguments); }
+static int run(const run_agent& command) { return run_agent_daemon("muster agent", command.arguments); }
 
-static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
+static int run(const run_node& command) { return run_node_daemon("muster node", command.arguments); }
 
 /// Runs a command, and reports an error if an answer from the registry has an unexpected form. Boost.JSON throws if an
 /// answer lacks a member or has one of another type. The type of that exception depends on the version of Boost.
@@ -52,17 +52,16 @@ static int run_checking_answers(const Command& command) {
 }
 
 template <typename Command>
-constexpr bool reads_answers =
-    std::is_same_v<Command, config::run_operate> || std::is_same_v<Command, config::run_app> ||
-    std::is_same_v<Command, config::deploy_program> || std::is_same_v<Command, config::run_events> ||
-    std::is_same_v<Command, config::complete_word>;
+constexpr bool reads_answers = std::is_same_v<Command, run_operate> || std::is_same_v<Command, run_app> ||
+                               std::is_same_v<Command, deploy_program> || std::is_same_v<Command, run_events> ||
+                               std::is_same_v<Command, complete_word>;
 
 static int run_program(const std::string& program, const std::vector<std::string>& arguments) {
   // When started through a symlink with one of these names, `muster` acts as IceGrid's program of that name.
-  if (program == "icegridregistry") return run_registry(program, arguments);
-  if (program == "icegridnode") return run_node(program, arguments);
-  if (program == os::output_copier_name) return os::copy_output();
-  const auto command = config::parse_command_line(arguments);
+  if (program == "icegridregistry") return run_registry_daemon(program, arguments);
+  if (program == "icegridnode") return run_node_daemon(program, arguments);
+  if (program == grid::node::processes::output_copier_name) return grid::node::processes::copy_output();
+  const auto command = parse_command_line(arguments);
   if (!command) {
     print_error("muster", command.error().message);
     return 2;

@@ -13,30 +13,30 @@ namespace muster::apps {
 
 /// Runs a registry replica. `program` is the name to show in messages, as the user typed it, such as "muster registry"
 /// or "icegridregistry".
-[[nodiscard]] int run_registry(std::string_view program, const std::vector<std::string>& arguments);
-[[nodiscard]] int run_node(std::string_view program, const std::vector<std::string>& arguments);
-[[nodiscard]] int run_agent(std::string_view program, const std::vector<std::string>& arguments);
-[[nodiscard]] int run(const config::run_app& command);
-[[nodiscard]] int run(const config::deploy_program& command);
-[[nodiscard]] int run(const config::run_events& command);
+[[nodiscard]] int run_registry_daemon(std::string_view program, const std::vector<std::string>& arguments);
+[[nodiscard]] int run_node_daemon(std::string_view program, const std::vector<std::string>& arguments);
+[[nodiscard]] int run_agent_daemon(std::string_view program, const std::vector<std::string>& arguments);
+[[nodiscard]] int run(const run_app& command);
+[[nodiscard]] int run(const deploy_program& command);
+[[nodiscard]] int run(const run_events& command);
 /// Runs an operator's command, such as `muster status`. That command returns the exit code 3 if the grid has a problem.
-[[nodiscard]] int run(const config::run_operate& command);
-[[nodiscard]] int run(const config::run_receptionist& command);
-[[nodiscard]] int run(const config::ping_replica& command);
-[[nodiscard]] int run(const config::make_token& command);
-[[nodiscard]] int run(const config::make_authority& command);
-[[nodiscard]] int run(const config::make_certificate& command);
-[[nodiscard]] int run(const config::renew_certificate& command);
-[[nodiscard]] int run(const config::backup_database& command);
-[[nodiscard]] int run(const config::restore_database& command);
-[[nodiscard]] int run(const config::export_database& command);
-[[nodiscard]] int run(const config::import_database& command);
-[[nodiscard]] int run(const config::show_database& command);
-[[nodiscard]] int run(const config::check_database& command);
+[[nodiscard]] int run(const run_operate& command);
+[[nodiscard]] int run(const run_receptionist& command);
+[[nodiscard]] int run(const ping_replica& command);
+[[nodiscard]] int run(const make_token& command);
+[[nodiscard]] int run(const make_authority& command);
+[[nodiscard]] int run(const make_certificate& command);
+[[nodiscard]] int run(const renew_certificate& command);
+[[nodiscard]] int run(const backup_database& command);
+[[nodiscard]] int run(const restore_database& command);
+[[nodiscard]] int run(const export_database& command);
+[[nodiscard]] int run(const import_database& command);
+[[nodiscard]] int run(const show_database& command);
+[[nodiscard]] int run(const check_database& command);
 /// `muster db diverged`: shows or applies the changes that a former master had accepted but did not replicate.
-[[nodiscard]] int run(const config::show_diverged_tail& command);
-[[nodiscard]] int run(const config::show_version& command);
-[[nodiscard]] int run(const config::complete_word& command);
+[[nodiscard]] int run(const show_diverged_tail& command);
+[[nodiscard]] int run(const show_version& command);
+[[nodiscard]] int run(const complete_word& command);
 
 /// Prints Muster's version. As `icegridnode` or `icegridregistry`, it also prints Ice's version on standard error.
 void print_version(std::string_view program);

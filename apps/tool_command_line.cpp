@@ -15,7 +15,7 @@
 #include "apps/tree/verb_parser.hpp"
 #include "muster/base/invariant.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using version_command = std::variant<show_text, show_version>;
@@ -183,4 +183,4 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
 
 std::vector<command_page> command_pages() { return pages_of(*command_tree()); }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -15,7 +15,7 @@
 #include "apps/tree/command_page.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 /// Prints the version.
 struct show_version {
@@ -65,4 +65,4 @@ using command = std::variant<show_text, show_version, run_registry, run_node, ru
 /// Returns the help page of every command and subcommand, beginning with `muster` itself.
 [[nodiscard]] std::vector<command_page> command_pages();
 
-}  // namespace muster::config
+}  // namespace muster::apps

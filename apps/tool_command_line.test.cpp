@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using namespace std::chrono_literals;
@@ -117,4 +117,4 @@ TEST(command_line, names_a_missing_or_unexpected_argument) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -10,7 +10,7 @@
 #include "apps/tree/command_page.hpp"
 
 int main(int argc, char** argv) {
-  using namespace muster::config;
+  using namespace muster::apps;
   if (argc != 2) {
     fmt::print(stderr, "usage: write_man_pages FOLDER\n");
     return 2;

@@ -10,7 +10,7 @@ namespace muster::bench {
 namespace {
 
 struct grid_with_admins {
-  grid replicas;
+  running_grid replicas;
   std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins{};
   std::uint64_t next_call_number = 0;
 };
@@ -68,7 +68,7 @@ void measure_add_with_tls(context& env) {
 void measure_registering_again(context& env) {
   constexpr std::uint64_t adapters = 1000;
   struct grid_with_registries {
-    grid replicas;
+    running_grid replicas;
     std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>> registries{};
     std::uint64_t next_call_number = 0;
   };

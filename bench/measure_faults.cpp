@@ -161,7 +161,7 @@ struct stall_rows {
 };
 
 // Measures how a dead or paused slave delays changes and locate requests.
-void measure_stall(context& env, grid& deployment, stall_rows& rows, std::uint64_t& next_object,
+void measure_stall(context& env, running_grid& deployment, stall_rows& rows, std::uint64_t& next_object,
                    const std::function<void()>& inject_fault) {
   constexpr std::size_t change_count = 12;  // enough to block all threads of icegridregistry
   const auto contender = deployment.master->contender();

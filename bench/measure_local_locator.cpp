@@ -16,7 +16,7 @@ namespace {
 
 /// Three replicas, and one node with a running server.
 struct machine_in_grid {
-  grid replicas;
+  running_grid replicas;
   std::unique_ptr<process> node;
   std::string locator;  ///< for programs on the node's machine: the local one with Muster, else all replicas
 };

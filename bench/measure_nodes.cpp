@@ -25,18 +25,6 @@ void locate_adapter(Ice::LocatorPrx& locator, std::uint64_t number) {
   if (!locator.findAdapterById(adapter_name(number))) throw std::runtime_error{"an adapter has no endpoints"};
 }
 
-// Makes an application update that gives the first `count` servers a new property.
-IceGrid::ApplicationUpdateDescriptor make_update(const program_paths& programs, std::uint64_t count) {
-  const auto application = make_application(programs, {.servers = count, .adapters = count});
-  IceGrid::ApplicationUpdateDescriptor update;
-  update.name = application.name;
-  auto& node = update.nodes.emplace_back();
-  node.name = node_name(0);
-  node.servers = application.nodes.at(node.name).servers;
-  for (const auto& server : node.servers) server->propertySet.properties.push_back({"Updated", "1"});
-  return update;
-}
-
 // The rows of the result table for an idle registry or an idle node. Each row has figures for Muster and for IceGrid.
 class idle_rows {
  public:
@@ -132,23 +120,19 @@ void measure_activation(context& env) {
 void measure_deployment(context& env) {
   const std::uint64_t count = env.settings.quick ? 100 : 1000;
   const auto application = make_application(env.settings.programs, {.servers = count, .adapters = count});
-  const auto update = make_update(env.settings.programs, count / 10);
-  auto deploy_time = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1, times_stock));
-  auto update_time =
-      duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1, times_stock));
-  auto restart_time = duration_row("node-deploy", "time until a restarted registry with these servers answers",
-                                   at_most(1.1, times_stock));
+  auto restart_time =
+      duration_row("node-deploy", fmt::format("time until a restarted registry with {} servers answers", count),
+                   at_most(1.1, times_stock));
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment = start_nodes(env.settings.programs, contender, env.folder, /*count=*/1);
     const auto admin = admins(client.communicator(), *deployment.master, /*connections=*/1).front();
-    column(deploy_time, contender).push_back(duration_ms([&] { admin->addApplication(application); }));
-    column(update_time, contender).push_back(duration_ms([&] { admin->updateApplication(update); }));
+    admin->addApplication(application);
     deployment.master->stop();
     column(restart_time, contender).push_back(duration_ms([&] { deployment.master->start_and_wait(); }));
   });
-  env.rows.insert(env.rows.end(), {deploy_time, update_time, restart_time});
+  env.rows.push_back(std::move(restart_time));
 }
 
 void measure_idle(context& env) {

@@ -51,7 +51,7 @@ const std::vector<measurement>& all_measurements() {
        measure_locate_balanced},
       {"node-stalled", "delay of a locate and of a query while a node is paused with SIGSTOP", measure_stalled_node},
       {"node-activate", "activation on demand of one server, and of 200 at once", measure_activation},
-      {"node-deploy", "1,000 servers: deployment, update of 100, start of the registry", measure_deployment},
+      {"node-deploy", "restart of a registry with 1,000 deployed servers", measure_deployment},
       {"node-idle", "memory, threads and processor time of an idle registry and node", measure_idle},
       {"local-silent", "first calls of 100 new clients while a replica is paused with SIGSTOP", measure_silent_master},
       {"local-locate", "latency of a locate through a node's local locator, and at a replica", measure_local_locate},

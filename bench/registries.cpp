@@ -150,9 +150,9 @@ void registry::wait_for_slave(const std::string& replica) {
 
 void registry::wait_for_object(const std::string& name) { wait_for_identity({name, ""}, "does not find " + name); }
 
-grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves,
-                const certificate_authority* tls) {
-  grid replicas;
+running_grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves,
+                        const certificate_authority* tls) {
+  running_grid replicas;
   replicas.master = std::make_unique<registry>(
       programs, contender, folder.make(fmt::format("{}-master", to_text(contender))), registry::options{.tls = tls});
   replicas.master->start_and_wait();

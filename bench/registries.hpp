@@ -89,12 +89,12 @@ class registry {
 };
 
 /// A master and slaves named Slave1, Slave2, ..., all running and connected.
-struct grid {
+struct running_grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<registry>> slaves;
 };
-[[nodiscard]] grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves,
-                              const certificate_authority* tls = nullptr);
+[[nodiscard]] running_grid start_grid(const program_paths& programs, product contender, work_directory& folder,
+                                      int slaves, const certificate_authority* tls = nullptr);
 
 /// Locator proxies to a replica, each with its own connection.
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client,

@@ -61,14 +61,9 @@ function(muster_link_folders target)
   endforeach()
 endfunction()
 
-# Programs link a folder's library as muster::<name>, except for the following. muster/ice/runtime defines targets with
-# the names in MUSTER_PARTS_WITH_ICE, which link Ice too.
+# Programs link a folder's library as muster::<name>, except for the following.
 set(MUSTER_PUBLIC_NAME_OF_runtime actors)
 set(MUSTER_PUBLIC_NAME_OF_ice_runtime runtime)
-set(MUSTER_PARTS_WITH_ICE message receptionist placement routing)
-foreach(name IN LISTS MUSTER_PARTS_WITH_ICE)
-  set(MUSTER_PUBLIC_NAME_OF_${name} ${name}_without_ice)
-endforeach()
 
 # muster_glob_folder(<list>): the *.cpp of this folder, and of its subfolders that have no CMakeLists.txt.
 function(muster_glob_folder list)

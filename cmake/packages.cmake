@@ -13,6 +13,7 @@ install(FILES examples/grid/Hello.ice examples/grid/hello.xml examples/grid/mach
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/grid COMPONENT runtime)
 install(PROGRAMS examples/grid/client.py examples/grid/server.py
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/grid COMPONENT runtime)
+install(DIRECTORY examples/proxies DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
 install(FILES packaging/prometheus/alerts.yml packaging/muster-agent.default packaging/needrestart.conf
         DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT runtime)
 install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)

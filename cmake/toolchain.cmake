@@ -78,8 +78,8 @@ if(MUSTER_COVERAGE)
   include(coverage)
 endif()
 
-# Muster's own targets link muster_warnings; generated code does not. tools/lint adds clang's -Wshadow. That of GCC
-# also rejects a variable that is named after its type, which is our style.
+# Muster's own targets link muster_warnings; generated code does not. tools/lint adds clang's -Wthread-safety and
+# -Wshadow. GCC's -Wshadow also rejects a variable that is named after its type, which is our style.
 target_compile_options(muster_warnings INTERFACE
     -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
     -Wextra-semi -Wcast-align -Wformat=2 -Wimplicit-fallthrough -Wundef

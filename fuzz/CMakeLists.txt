@@ -1,7 +1,7 @@
 # Each fuzz/<name>.fuzz.cpp defines a target; see target.hpp. The preset "fuzz" builds it into the libFuzzer program
 # bin/fuzz-<name>. Every build also has bin/replay, with which a test runs each input of fuzz/corpus/<name>/ once.
 # The targets link the libraries that parse external input.
-set(libraries muster_warnings muster_ice muster_front_end_dns muster_placement muster_console_command muster_ice_cluster
+set(libraries muster_warnings muster_ice muster_front_end_dns muster_placement muster_console_command muster_ice_message
     muster_local_locator muster_agent muster_arbiter muster_client muster_runtime muster_log_lines muster_test_slice)
 file(GLOB targets CONFIGURE_DEPENDS *.fuzz.cpp)
 

@@ -10,7 +10,7 @@ namespace fuzz_api_target {
 namespace {
 
 void run(const std::uint8_t* data, std::size_t size) {
-  using namespace muster::api;
+  using namespace muster::grid::front_end::api;
   const std::string text{data, data + size};
   (void)parse_target(text);
   for (const char* method : {"PUT", "POST", "DELETE"}) (void)read_instance_request({method, text});

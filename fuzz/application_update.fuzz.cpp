@@ -19,8 +19,8 @@
 namespace fuzz_application_update {
 namespace {
 
-namespace catalog = muster::catalog;
-namespace descriptor = muster::descriptor;
+namespace catalog = muster::grid::catalog;
+namespace descriptor = muster::grid::catalog::descriptor;
 
 catalog::state two_applications() {
   catalog::state state;

@@ -15,7 +15,7 @@ namespace fuzz_application_xml {
 namespace {
 
 void run(const std::uint8_t* data, std::size_t size) {
-  namespace descriptor = muster::descriptor;
+  namespace descriptor = muster::grid::catalog::descriptor;
   const std::string input{reinterpret_cast<const char*>(data), size};
   const auto read_file = [&](const std::string& path, std::size_t) -> descriptor::xml::source_file {
     const std::size_t separator = input.find('\f');

@@ -21,7 +21,7 @@ namespace {
 
 using muster::byte_view;
 using muster::bytes;
-namespace catalog = muster::catalog;
+namespace catalog = muster::grid::catalog;
 
 void apply_and_load(const catalog::change& decoded) {
   catalog::state current;
@@ -58,8 +58,8 @@ void read_row(std::uint8_t table, byte_view content) {
 }
 
 void read_snapshot_chunk(byte_view content) {
-  muster::registry::catalog_machine machine;
-  std::vector<muster::replication::row_write> rows;
+  muster::grid::registry::catalog_machine machine;
+  std::vector<muster::grid::replication::row_write> rows;
   if (const auto sink = machine.begin_install(); sink->add(content, rows)) (void)sink->finish();
 }
 
@@ -69,7 +69,7 @@ void read_backup_stream(byte_view content) {
     content = content.subspan(piece.size());
     return bytes{piece.begin(), piece.end()};
   };
-  (void)muster::registry::read_row_stream(next_piece, [](auto&&...) { return muster::result<void>{}; });
+  (void)muster::grid::registry::read_row_stream(next_piece, [](auto&&...) { return muster::result<void>{}; });
 }
 
 void run(const std::uint8_t* data, std::size_t size) {

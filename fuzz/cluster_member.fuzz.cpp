@@ -39,7 +39,7 @@ bytes encoded_hello() {
                                  .sequence = 1,
                                  .sender = {.cluster = "fuzz", .versions = {1, 1}, .address = "at-B", .meta = {}},
                                  .root = 0},
-       .news = {}});
+       .updates = {}});
 }
 
 class node_under_test {

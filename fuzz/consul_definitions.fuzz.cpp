@@ -7,9 +7,9 @@ namespace fuzz_consul_definitions {
 namespace {
 
 void run(const std::uint8_t* data, std::size_t size) {
-  using muster::consul::file_syntax;
+  using muster::grid::front_end::consul::file_syntax;
   for (const auto syntax : {file_syntax::hcl, file_syntax::json}) {
-    (void)muster::consul::read_definition_file(std::string(data, data + size), syntax);
+    (void)muster::grid::front_end::consul::read_definition_file(std::string(data, data + size), syntax);
   }
 }
 

@@ -13,18 +13,19 @@ void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   const std::string text{data, data + size};
   const auto target = "/v1/" + text.substr(0, text.find('\n'));
-  (void)consul::route({"GET", target}, "dc1");
-  const auto routed = consul::route({"PUT", target}, "dc1");
+  (void)grid::front_end::consul::route({"GET", target}, "dc1");
+  const auto routed = grid::front_end::consul::route({"PUT", target}, "dc1");
   if (!routed) return;
   const auto edit = routed->edit_from(text.substr(text.find('\n') + 1));
   if (!edit) return;
-  const auto change = catalog::decode(catalog::encode(catalog::change{catalog::change_services{0, *edit}}));
+  const auto change =
+      grid::catalog::decode(grid::catalog::encode(grid::catalog::change{grid::catalog::change_services{0, *edit}}));
   MUSTER_INVARIANT(change.has_value(), "a slave can read each edit");
-  catalog::state stored;
-  std::vector<catalog::row> rows;
-  if (!catalog::apply(stored, *change, /*serial=*/1, rows)) return;
+  grid::catalog::state stored;
+  std::vector<grid::catalog::row> rows;
+  if (!grid::catalog::apply(stored, *change, /*serial=*/1, rows)) return;
   MUSTER_INVARIANT(changes_nothing(stored, *change), "a repeated registration is no change");
-  services::view_builder{0}.update({stored}, /*wall_clock_ms=*/0);
+  grid::services::view_builder{0}.update({stored}, /*wall_clock_ms=*/0);
 }
 
 const fuzz::target registered{"consul_request", run};

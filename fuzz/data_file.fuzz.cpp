@@ -13,10 +13,10 @@
 #include "fuzz/target.hpp"
 #include "muster/arbiter/settings.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/agent/grid_notes.hpp"
+#include "muster/grid/agent/stored_addresses.hpp"
 #include "muster/grid/daemon/text_file.hpp"
-#include "muster/grid/ice/move/import_notes.hpp"
-#include "muster/grid/ice/move/server_repairs.hpp"
+#include "muster/grid/ice/migration/import_state.hpp"
+#include "muster/grid/ice/migration/server_repairs.hpp"
 #include "muster/grid/node/processes/file_chunks.hpp"
 #include "muster/grid/node/processes/process_records.hpp"
 #include "muster/grid/node/processes/process_usage.hpp"
@@ -42,43 +42,45 @@ path write_file(const path& file, byte_view content) {
 
 void read_notes(const path& directory, byte_view content) {
   tests::event_recorder log;
-  const bytes sealed = envelope::seal(uuid{}, content);
+  const bytes sealed = grid::node::envelope::seal(uuid{}, content);
   for (const byte_view file : {content, byte_view{sealed}}) {
     write_file(directory / "icegrid-import", file);
-    (void)ice::import_notes::load(directory);
+    (void)grid::ice::import_state::load(directory);
     write_file(directory / "icegrid-repairs", file);
-    (void)ice::server_repairs::load(directory, log);
-    (void)agent_runtime::grid_notes::load({write_file(directory / "grid", file), envelope::bare_form::text}, log);
+    (void)grid::ice::server_repairs::load(directory, log);
+    (void)grid::agent::stored_addresses::load(
+        {write_file(directory / "grid", file), grid::node::envelope::bare_form::text}, log);
   }
 }
 
 void read_records(const path& directory, byte_view content) {
   write_file(directory / "server", content);
-  const auto records = os::directory::open_or_make(directory).value();
-  (void)os::start_records{records}.load();
-  (void)os::process_records{records}.read("server");
+  const auto records = grid::node::processes::directory::open_or_make(directory).value();
+  (void)grid::node::processes::start_records{records}.load();
+  (void)grid::node::processes::process_records{records}.read("server");
   write_file(directory / "undecided-tail", content);
-  (void)os::read_applied(directory / "tail");
+  (void)grid::replication::read_applied(directory / "tail");
 }
 
 void read_output(const path& directory, byte_view content) {
   const path file = write_file(directory / "output", content);
-  (void)os::read_last_lines(file, /*not_before=*/0);
-  if (const auto start = os::read_chunk(file, {.last_lines = 3})) {
-    (void)os::read_chunk(file, {.from = start->next, .bytes_max = 64});
+  (void)grid::node::processes::read_last_lines(file, /*not_before=*/0);
+  if (const auto start = grid::node::processes::read_chunk(file, {.last_lines = 3})) {
+    (void)grid::node::processes::read_chunk(file, {.from = start->next, .bytes_max = 64});
   }
 }
 
 void read_events(const path& directory, byte_view content) {
   const std::string since = "2026-06";
   const path file = write_file(directory / "events-1.log", content);
-  ::setxattr(file.c_str(), os::event_index::attribute_name, content.data(), content.size(), /*flags=*/0);
-  os::event_file_reader all{directory};
-  os::event_file_reader skipping{directory};
+  ::setxattr(file.c_str(), grid::replication::event_index::attribute_name, content.data(), content.size(), /*flags=*/0);
+  grid::replication::event_file_reader all{directory};
+  grid::replication::event_file_reader skipping{directory};
   while (const auto expected = all.next_line().value()) {
-    if (os::is_event_before(*expected, since)) continue;
+    if (grid::replication::is_event_before(*expected, since)) continue;
     auto line = skipping.next_line().value();
-    for (; line && os::is_event_before(*line, since); line = skipping.next_line().value()) skipping.skip_before(since);
+    for (; line && grid::replication::is_event_before(*line, since); line = skipping.next_line().value())
+      skipping.skip_before(since);
     MUSTER_INVARIANT(line == expected, "only old events are skipped");
   }
 }
@@ -112,14 +114,14 @@ void read_cgroups(const path& directory, byte_view content) {
 void read_cpu_times(const path& /*directory*/, byte_view content) {
   // All inputs share one directory, because opening it lists the machine's processes.
   static const tests::scratch_directory scratch;
-  static const auto files = os::node_directory::open(scratch.path()).value();
+  static const auto files = grid::node::processes::node_directory::open(scratch.path()).value();
   write_file(scratch.path() / "muster/cpu-times", content);
-  (void)os::usage_meter{files};
+  (void)grid::node::processes::usage_meter{files};
 }
 
 void read_text(const path& directory, byte_view content) {
   const path file = write_file(directory / "text", content);
-  if (const auto text = os::read_text_file(file, /*bytes_max=*/256)) {
+  if (const auto text = grid::daemon::read_text_file(file, /*bytes_max=*/256)) {
     MUSTER_INVARIANT(text->size() <= 256 && text->find('\0') == std::string::npos,
                      "a text is within its limit and has no NUL byte");
   }

@@ -11,20 +11,20 @@ namespace {
 void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   const byte_view query{data, size};
-  const auto name = size >= dns::header_bytes ? dns::read_question(query).name : "";
-  services::view_inputs inputs;
+  const auto name = size >= grid::front_end::dns::header_bytes ? grid::front_end::dns::read_question(query).name : "";
+  grid::services::view_inputs inputs;
   for (const std::string& address : {name, std::string{"10.0.0.1"}, std::string{"fd00::1"}}) {
     inputs.offers.put(address, {{"web", 80, address, address, {"blue"}}, "node"});
   }
   inputs.offers.put("alias", {{"alias", 80, name, "alias", {}}, "node"});
-  services::view_builder builder{0};
+  grid::services::view_builder builder{0};
   builder.update(inputs, /*wall_clock_ms=*/0);
-  dns::responder zone{{.dns = {.domain = "example", .networks = {config::ip_network{}}}}, /*seed=*/1};
+  grid::front_end::dns::responder zone{{.dns = {.domain = "example", .networks = {config::ip_network{}}}}, /*seed=*/1};
   (void)zone.lookups_of(query, /*sender=*/{}, builder.current());
-  (void)dns::server_failure(query);
-  const auto reply = zone.answer(query, /*sender=*/{}, dns::carrier::udp, &builder.current());
-  MUSTER_INVARIANT(reply.size() <= dns::datagram_bytes_max, "a reply fits into its datagram");
-  MUSTER_INVARIANT(zone.answer(reply, /*sender=*/{}, dns::carrier::udp, &builder.current()).empty(),
+  (void)grid::front_end::dns::server_failure(query);
+  const auto reply = zone.answer(query, /*sender=*/{}, grid::front_end::dns::carrier::udp, &builder.current());
+  MUSTER_INVARIANT(reply.size() <= grid::front_end::dns::datagram_bytes_max, "a reply fits into its datagram");
+  MUSTER_INVARIANT(zone.answer(reply, /*sender=*/{}, grid::front_end::dns::carrier::udp, &builder.current()).empty(),
                    "a reply gets none");
 }
 

@@ -12,7 +12,7 @@
 namespace fuzz_encoded_proxy {
 namespace {
 
-namespace catalog = muster::catalog;
+namespace catalog = muster::grid::catalog;
 using catalog::encoded_proxy;
 using muster::byte_view;
 
@@ -35,7 +35,7 @@ void read_proxies(byte_view content) {
 }
 
 void read_options(std::string_view text) {
-  const auto options = muster::descriptor::parse_proxy_options(text);
+  const auto options = muster::grid::catalog::descriptor::parse_proxy_options(text);
   if (!options) return;
   const auto proxy = encoded_proxy::indirect({"name", "category"}, "adapter", *options);
   MUSTER_INVARIANT(proxy.view().facet == options->facet, "the options are in the proxy");

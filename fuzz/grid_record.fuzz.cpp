@@ -8,7 +8,7 @@ namespace fuzz_grid_record {
 namespace {
 
 void run(const std::uint8_t* data, std::size_t size) {
-  using namespace muster::replication;
+  using namespace muster::grid::replication;
   if (const auto record = parse_grid_record(std::string{data, data + size})) {
     MUSTER_INVARIANT(parse_grid_record(to_text(*record)) == *record, "a record survives its text");
   }

@@ -13,7 +13,7 @@ namespace {
 using namespace muster;
 
 void check(const std::string& body, const std::string& status, const std::string& message) {
-  const auto health = os::read_grpc_health(
+  const auto health = grid::daemon::read_grpc_health(
       {.status = 200, .body = body, .fields = {{"grpc-status", status}, {"grpc-message", message}}});
   if (health) return;
   const auto& reason = health.error().message;

@@ -11,14 +11,14 @@ namespace fuzz_ice_frame {
 namespace {
 
 void run(const std::uint8_t* data, std::size_t size) {
-  using namespace muster::local_locator;
+  using namespace muster::grid::local_locator;
   if (size < frame_header_bytes) return;
   muster::bytes frame{data, data + size};
   boost::endian::store_little_u32(&frame[frame_header_bytes - 4], static_cast<std::uint32_t>(size));
   if (!size_of_frame(frame)) return;
   for (const auto& request : read_requests(frame).value_or(std::vector<ice_request>{})) {
     muster::bytes reply;
-    append_reply(reply, request, {reply_status::no_object});
+    append_reply(reply, request, {muster::reply_status::no_object});
     MUSTER_INVARIANT(size_of_frame(reply) == reply.size(), "a reply is a whole frame");
   }
 }

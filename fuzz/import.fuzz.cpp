@@ -15,8 +15,8 @@ namespace fuzz_import {
 namespace {
 
 void run(const std::uint8_t* data, std::size_t size) {
-  namespace ice = muster::ice;
-  namespace transfer = muster::transfer;
+  namespace ice = muster::grid::ice;
+  namespace transfer = muster::grid::catalog::transfer;
   static const Ice::CommunicatorHolder holder{Ice::initialize()};
   const auto proxy_codec = ice::make_proxy_text_codec(holder.communicator());
   const auto validate_parsed = [&](const muster::result<transfer::registry_data>& parsed) {

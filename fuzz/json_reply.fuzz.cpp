@@ -34,12 +34,12 @@ void read_and_replace(arbiter::back_end& store) {
 
 void add_token_file(const std::string& body) {
   const std::string file = "/data/admin-token";
-  const api::response answer{401, body};
-  const auto local = api::with_token_file(answer, file, {.is_local = true});
+  const grid::front_end::api::response answer{401, body};
+  const auto local = grid::front_end::api::with_token_file(answer, file, {.is_local = true});
   const bool has_path = local.body.find(R"("token_file":"/data/admin-token")") != std::string::npos;
   MUSTER_INVARIANT(local.status == answer.status && (has_path || local.body == body),
                    "an answer either gains the path or stays the same");
-  MUSTER_INVARIANT(api::with_token_file(answer, file, {.is_local = false}).body == body,
+  MUSTER_INVARIANT(grid::front_end::api::with_token_file(answer, file, {.is_local = false}).body == body,
                    "a remote sender does not learn the path");
 }
 

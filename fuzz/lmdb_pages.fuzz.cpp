@@ -15,7 +15,7 @@
 namespace fuzz_lmdb_pages {
 namespace {
 
-namespace lmdb = muster::os::lmdb;
+namespace lmdb = muster::grid::replication::lmdb;
 
 using records = std::vector<std::pair<std::string, std::string>>;
 /// By the table's name. The list of tables has the empty name.
@@ -66,17 +66,18 @@ void run(const std::uint8_t* data, std::size_t size) {
   const auto file = scratch.path() / "data.mdb";
   std::ofstream{file, std::ios::binary} << text_of({data, size});
 
-  if (auto database = muster::os::database_reader::open(scratch.path())) {
+  if (auto database = muster::grid::replication::database_reader::open(scratch.path())) {
     muster::tests::content_reader visitor;
     (void)database->read_all(visitor);
   }
 
   const auto passed = read_pages(file);
   if (!passed) return;
-  auto environment = lmdb::environment::open(scratch.path(), {.map_bytes = size,
-                                                              .read_only = true,
-                                                              .without_lock_file = true,
-                                                              .tables_max = muster::os::database_format::tables_max});
+  auto environment =
+      lmdb::environment::open(scratch.path(), {.map_bytes = size,
+                                               .read_only = true,
+                                               .without_lock_file = true,
+                                               .tables_max = muster::grid::replication::database_format::tables_max});
   lmdb::transaction reading;
   MUSTER_INVARIANT(environment && environment->begin_read(reading) == 0, "LMDB opens a file that has passed");
   for (const auto& [name, expected] : *passed) {

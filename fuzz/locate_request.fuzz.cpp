@@ -16,23 +16,23 @@ namespace {
 
 using muster::byte_view;
 using muster::bytes;
-using muster::locator::encoding;
+using muster::grid::locator::encoding;
 
-void check_reply(encoding version, const muster::catalog::encoded_proxy& proxy) {
+void check_reply(encoding version, const muster::grid::catalog::encoded_proxy& proxy) {
   const std::vector<byte_view> proxies(3, proxy.content());
   bytes reply;
-  muster::locator::append_proxy_reply(version, proxy.content(), reply);
-  muster::locator::append_proxies_reply(version, proxies, reply);
+  muster::grid::locator::append_proxy_reply(version, proxy.content(), reply);
+  muster::grid::locator::append_proxies_reply(version, proxies, reply);
 
   // The reply must contain a valid proxy in the request's encoding.
-  muster::locator::ice_reader in{byte_view{reply}.subspan(muster::locator::encapsulation_header_bytes)};
+  muster::grid::locator::ice_reader in{byte_view{reply}.subspan(muster::grid::locator::encapsulation_header_bytes)};
   bytes transcoded;
-  MUSTER_INVARIANT(muster::locator::transcode_proxy(in, version, encoding::v1_1, transcoded).has_value(),
+  MUSTER_INVARIANT(muster::grid::locator::transcode_proxy(in, version, encoding::v1_1, transcoded).has_value(),
                    "a reply can be read by its caller");
 }
 
 void read_all(byte_view params) {
-  using namespace muster::locator;
+  using namespace muster::grid::locator;
   (void)read_no_params(params);
   (void)read_identity(params);
   (void)read_string(params);
@@ -50,9 +50,9 @@ void run(const std::uint8_t* data, std::size_t size) {
   // Repeat with a valid encapsulation header, so that the fuzzer does not have to find one.
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     bytes params;
-    const std::size_t header_offset = muster::locator::begin_encapsulation(params, version);
-    muster::locator::append(params, input);
-    muster::locator::end_encapsulation(params, header_offset);
+    const std::size_t header_offset = muster::grid::locator::begin_encapsulation(params, version);
+    muster::grid::locator::append(params, input);
+    muster::grid::locator::end_encapsulation(params, header_offset);
     read_all(params);
   }
 }

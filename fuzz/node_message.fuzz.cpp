@@ -16,17 +16,17 @@ template <typename Decode>
 void check_round_trip(muster::byte_view input, Decode decode) {
   const auto message = decode(input);
   if (!message) return;
-  const auto encoded = muster::node_protocol::encode(*message);
+  const auto encoded = muster::grid::node::protocol::encode(*message);
   const auto round_trip = decode(encoded);
-  MUSTER_INVARIANT(round_trip && muster::node_protocol::encode(*round_trip) == encoded,
+  MUSTER_INVARIANT(round_trip && muster::grid::node::protocol::encode(*round_trip) == encoded,
                    "a round trip gives the same value");
 }
 
 void run(const std::uint8_t* data, std::size_t size) {
-  check_round_trip({data, size}, muster::node_protocol::decode_to_replica);
-  check_round_trip({data, size}, muster::node_protocol::decode_to_node);
-  (void)muster::node_protocol::decode_inspection({data, size});
-  (void)muster::registry::decode_replica_report({data, size});
+  check_round_trip({data, size}, muster::grid::node::protocol::decode_to_replica);
+  check_round_trip({data, size}, muster::grid::node::protocol::decode_to_node);
+  (void)muster::grid::node::protocol::decode_inspection({data, size});
+  (void)muster::grid::registry::decode_replica_report({data, size});
 }
 
 const fuzz::target registered{"node_message", run};

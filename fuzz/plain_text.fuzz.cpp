@@ -47,10 +47,10 @@ using namespace muster;
 void read_addresses(std::string_view text) {
   (void)config::parse_endpoints(text);
   (void)config::parse_proxy(text);
-  (void)config::parse_host_port(text);
+  (void)grid::daemon::parse_host_port(text);
   (void)config::parse_ip_network(text);
   (void)net::parse_cluster_address(text);
-  (void)descriptor::parse_check_target(text);
+  (void)grid::catalog::descriptor::parse_check_target(text);
 }
 
 void read_values(std::string_view text) {
@@ -58,24 +58,24 @@ void read_values(std::string_view text) {
   (void)parse_duration(text);
   (void)from_base64(text);
   (void)parse_release(text);
-  (void)config::parse_property_list(text);
+  (void)grid::daemon::parse_property_list(text);
   (void)ice::common_name_of(std::string{text});
   (void)trace_context::parse(text.substr(0, text.find(' ')), text.substr(text.find(' ') + 1));
   MUSTER_INVARIANT(from_base64(to_base64(text)) == text, "a round trip gives the same value");
 }
 
 void read_files(std::string_view text) {
-  (void)os::crypt_password_file::parse(text, "input");
-  (void)os::parse_user_accounts(text, "input");
-  (void)os::parse_process(std::string{text});
-  (void)front_end::parse_first_token(text);
-  (void)grid_node::parse_environment_text(text);
-  (void)node_protocol::read_journal_lead(text);
+  (void)grid::daemon::crypt_password_file::parse(text, "input");
+  (void)grid::daemon::parse_user_accounts(text, "input");
+  (void)grid::node::processes::parse_process(std::string{text});
+  (void)grid::front_end::parse_first_token(text);
+  (void)grid::node::parse_environment_text(text);
+  (void)grid::node::protocol::read_journal_lead(text);
 }
 
 void read_port_choice(const std::string& text) {
-  const auto choice = local_locator::parse_port_choice(text);
-  MUSTER_INVARIANT(local_locator::parse_port_choice(local_locator::format_port_choice(choice)) == choice,
+  const auto choice = grid::local_locator::parse_port_choice(text);
+  MUSTER_INVARIANT(grid::local_locator::parse_port_choice(grid::local_locator::format_port_choice(choice)) == choice,
                    "a round trip gives the same value");
 }
 
@@ -88,37 +88,40 @@ void read_named_ports(const std::string& text) {
 }
 
 void read_proc_files(const std::string& text) {
-  const auto row = os::parse_socket(text);
-  const auto written =
-      os::parse_socket(fmt::format("0: 0100007F:{:04X} 00000000:0000 0A 0:0 0:0 0 {} 0 1", row.port(), row.user));
+  const auto row = grid::node::processes::parse_socket(text);
+  const auto written = grid::node::processes::parse_socket(
+      fmt::format("0: 0100007F:{:04X} 00000000:0000 0A 0:0 0:0 0 {} 0 1", row.port(), row.user));
   MUSTER_INVARIANT(written.port() == row.port() && written.user == row.user, "a round trip gives the same value");
 
   // A process chooses its own name, which is in the first row of its status.
   const auto name = text.substr(0, text.find('\n'));
-  const uid_t user = os::parse_real_user(text).value_or(1000);
-  MUSTER_INVARIANT(os::parse_real_user(fmt::format("Name:\t{}\nUid:\t{}\t0\t0\t0\n", name, user)) == user,
-                   "the name of a process does not affect its user");
+  const uid_t user = grid::node::processes::parse_real_user(text).value_or(1000);
+  MUSTER_INVARIANT(
+      grid::node::processes::parse_real_user(fmt::format("Name:\t{}\nUid:\t{}\t0\t0\t0\n", name, user)) == user,
+      "the name of a process does not affect its user");
 
-  const auto limit = os::parse_lock_limit(text);
-  MUSTER_INVARIANT(os::parse_lock_limit(fmt::format("Max file locks  {}  unlimited  locks\n", limit)) == limit,
-                   "a round trip gives the same value");
+  const auto limit = grid::node::processes::parse_lock_limit(text);
+  MUSTER_INVARIANT(
+      grid::node::processes::parse_lock_limit(fmt::format("Max file locks  {}  unlimited  locks\n", limit)) == limit,
+      "a round trip gives the same value");
 
   std::istringstream map{text};
-  (void)os::parse_id_map(map);
+  (void)grid::node::processes::parse_id_map(map);
 }
 
-std::string to_batch_body(const std::vector<catalog::change>& changes) {
+std::string to_batch_body(const std::vector<grid::catalog::change>& changes) {
   byte_writer out;
-  for (const auto& change : changes) out.blob(catalog::encode(change));
+  for (const auto& change : changes) out.blob(grid::catalog::encode(change));
   return bytes_to_base64(std::move(out).take());
 }
 
 void read_batch(std::string_view body) {
-  const auto changes = api::read_batch_body(body);
+  const auto changes = grid::front_end::api::read_batch_body(body);
   if (!changes) return;
-  MUSTER_INVARIANT(!changes->empty() && changes->size() <= api::batch_changes_max, "a batch is within its limits");
+  MUSTER_INVARIANT(!changes->empty() && changes->size() <= grid::front_end::api::batch_changes_max,
+                   "a batch is within its limits");
   const std::string encoded = to_batch_body(*changes);
-  const auto round_trip = api::read_batch_body(encoded);
+  const auto round_trip = grid::front_end::api::read_batch_body(encoded);
   MUSTER_INVARIANT(round_trip && to_batch_body(*round_trip) == encoded, "a round trip gives the same value");
 }
 
@@ -137,7 +140,7 @@ std::string assemble_log(std::string_view file, std::string_view text) {
 }
 
 void read_log(std::string_view text) {
-  (void)assemble_log(node_protocol::journal_log, text);
+  (void)assemble_log(grid::node::protocol::journal_log, text);
   // A line of more than 1 MiB would be split.
   const std::string lines = std::string{text.substr(0, std::size_t{1} << 20U)} + '\n';
   MUSTER_INVARIANT(assemble_log("plain.log", lines) == lines, "the lines of a plain file stay the same");

@@ -20,7 +20,7 @@ namespace {
 
 using muster::byte_view;
 using muster::bytes;
-namespace replication = muster::replication;
+namespace replication = muster::grid::replication;
 
 void read_message(byte_view content) {
   const auto decoded = replication::decode(content);

@@ -21,7 +21,7 @@ void run(const std::uint8_t* data, std::size_t size) {
   arbiter::record stored{"1", std::string(data, data + size)};
   for (instant now; now < instant{std::chrono::seconds{30}}; now += std::chrono::seconds{1}) {
     if (const auto next = core.poll_effects(now).call.value().replacement) {
-      MUSTER_INVARIANT(cluster::parse_roster(next->value).has_value(), "a node writes only what others can read");
+      MUSTER_INVARIANT(cluster::parse_lease_record(next->value).has_value(), "a node writes only what others can read");
       stored.value = next->value;
     }
     core.handle_answer(stored, now);

@@ -14,7 +14,7 @@
 namespace fuzz_router_filter {
 namespace {
 
-using namespace muster::session;
+using namespace muster::grid::registry::session;
 
 constexpr std::size_t call_bytes_max = 40;
 

@@ -11,7 +11,7 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/ice/cluster/message_streams.hpp"
+#include "muster/ice/message/message_streams.hpp"
 #include "muster/message/test_content.hpp"
 #include "tests/support/event_recorder.hpp"
 

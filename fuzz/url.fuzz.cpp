@@ -16,7 +16,7 @@ void run(const std::uint8_t* data, std::size_t size) {
   const std::string text{data, data + size};
   (void)decode_target(text);
   MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
-  const auto next = os::resolve_location("http://a/b", text);
+  const auto next = grid::daemon::resolve_location("http://a/b", text);
   MUSTER_INVARIANT(!next || (next->contains("://") && !next->contains('#')), "a redirect leads to an absolute URL");
 
   const auto url = split_url(text);
@@ -28,7 +28,7 @@ void run(const std::uint8_t* data, std::size_t size) {
   joined.append(url->target).append(url->fragment);
   MUSTER_INVARIANT(joined == text, "the parts of a URL lose no byte");
   const auto authority_at = [&](std::string_view location) {
-    const auto resolved = os::resolve_location(text, location).value_or("");
+    const auto resolved = grid::daemon::resolve_location(text, location).value_or("");
     return std::string{split_url(resolved).value_or(url_parts{}).authority};
   };
   const auto relative = authority_at("x");

@@ -22,7 +22,7 @@ std::string take_line(std::string_view& input) {
 }
 
 void run(const std::uint8_t* data, std::size_t size) {
-  using namespace muster::descriptor;
+  using namespace muster::grid::catalog::descriptor;
   constexpr std::size_t work_max = 1U << 16U;
   std::string_view input{reinterpret_cast<const char*>(data), size};
   const auto text = take_line(input);

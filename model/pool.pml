@@ -1,4 +1,4 @@
-/* How the threads of the actor pool sleep, wake and steal (muster/os/turn_threads.cpp). README.md explains the model.
+/* How the threads of the actor pool sleep, wake and steal (muster/os/pool/turn_threads.cpp). README.md explains the model.
  * The names are those of the code. Turns are only counted, because their order does not matter here. */
 
 #define nothing 0

@@ -20,7 +20,7 @@ struct run_outcome {
   std::uint64_t events{0};
   std::uint64_t work_done{0};  ///< counts useful work, such as requests answered
   duration virtual_time{};
-  /// How often each `replication::event_kind` (in sim/replicas) or `checker::situation` (in sim/peers) occurred,
+  /// How often each `grid::replication::event_kind` (in sim/replicas) or `checker::situation` (in sim/peers) occurred,
   /// indexed by the enum's value. Tests check that each occurs with some seed.
   std::vector<std::uint64_t> events_of_kind;
   /// Why the checker has not demanded that the system heals without an operator. A literal, or empty.

@@ -3,7 +3,6 @@
 #include "sim/agents/run.hpp"
 #include "sim/allocations/run.hpp"
 #include "sim/callers/run.hpp"
-#include "sim/grid/run.hpp"
 #include "sim/load/run.hpp"
 #include "sim/messages/run.hpp"
 #include "sim/nodes/run.hpp"
@@ -13,6 +12,7 @@
 #include "sim/restarts/run.hpp"
 #include "sim/routing/run.hpp"
 #include "sim/services/run.hpp"
+#include "sim/whole_grid/run.hpp"
 
 namespace muster::sim {
 
@@ -50,8 +50,8 @@ const std::vector<world>& worlds() {
       {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count), &run_replicas},
       {"takeover", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count_with_arbiter),
        &run_takeover},
-      {"grid", "changes answered", grid::sabotage_names(), &grid::run_seed},
-      {"status", "clean statuses tested", grid::sabotage_names(), &grid::run_status_seed},
+      {"grid", "changes answered", whole_grid::sabotage_names(), &whole_grid::run_seed},
+      {"status", "clean statuses tested", whole_grid::sabotage_names(), &whole_grid::run_status_seed},
       {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotage_count), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},

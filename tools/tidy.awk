@@ -24,7 +24,7 @@ function library_of(path) {
 # of its path.
 function kind_of(path) {
     if (path in input_and_output) return "os"
-    if (path == "grid/local_locator" || path == "grid/ice/move") return "ice_and_os"
+    if (path == "grid/local_locator" || path == "grid/ice/migration") return "ice_and_os"
     if (path ~ /^(grid\/)?ice(\/|$)/ && path != "grid/ice/plugins") return "ice"
     if (path ~ /^grid\/registry\//) return "registry"
     sub(/.*\//, "", path)
@@ -40,7 +40,7 @@ BEGIN {
     # Programs and tests may include everything.
     add_words("apps bench fuzz tests examples", program_folders)
 
-    add_words("os curl client arbiter net grid/replication/store grid/daemon grid/daemon/http grid/node/processes", input_and_output)
+    add_words("os os/pool curl client arbiter net grid/replication/store grid/daemon grid/daemon/http grid/node/processes", input_and_output)
     add_words("grid/registry/probes grid/front_end grid/front_end/dns/server grid/agent", input_and_output)
 
     # Folders that may use the operating system or Ice's run time.
@@ -84,6 +84,7 @@ FNR == 1 {
     if (file ~ /^examples\/grid\//) folder = "tests" # the examples of the grid are plain Ice programs
     # The simulator's program, unlike the world that it simulates, has processes and a terminal.
     if (file ~ /^sim\/(main|batch)\.cpp$/) folder = "apps"
+    own_namespace = place == "apps" ? "muster::apps" : place ~ /^grid\// ? "muster::grid::" part[3] : ""
     stem = part[n]
     sub(/\..*/, "", stem)
     check_name(stem, 1, "file")
@@ -123,6 +124,8 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
     sub(/^[^"]*"/, "", target)
     sub(/".*/, "", target)
     n = split(target, part, "/")
+    if (target == "muster/base/mutex.hpp" && !(folder in lock_folders) && !is_test)
+        report(FNR, target ": a core has no locks; it is owned by one strand.")
     if (target == "muster/muster.hpp") {
         if (!(folder in program_folders) && folder != "runtime")
             report(FNR, "muster/muster.hpp is for programs: the library includes what it needs.")
@@ -150,7 +153,7 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
     sub(/>.*/, "", target)
     if (target ~ /^(thread|stop_token|future|semaphore|latch|barrier|pthread\.h)$/ && !(folder in system_folders) && !is_test)
         report(FNR, "<" target ">: threads are made in os/ only; a core is owned by one strand.")
-    if (target ~ /^(mutex|shared_mutex|condition_variable)$/ && !(folder in lock_folders) && !is_test)
+    if (target ~ /^(mutex|shared_mutex|condition_variable)$/ && !(folder in lock_folders) && !is_test && file != "muster/base/mutex.hpp")
         report(FNR, "<" target ">: a core has no locks; it is owned by one strand.")
     if (target ~ /^(lmdb\.h|unistd\.h|fcntl\.h|signal\.h|csignal|poll\.h|netdb\.h|dlfcn\.h|crypt\.h|sys\/.*|netinet\/.*|arpa\/.*|systemd\/.*|spdlog\/.*|boost\/(asio|beast|process).*)$/ && !(folder in system_folders) && !is_test)
         report(FNR, "<" target ">: only os/ may call the operating system.")
@@ -188,6 +191,10 @@ code ~ /(^|[^A-Za-z0-9_])(class|struct|namespace|enum)[ \t]+[A-Za-z_]/ {
     }
 }
 
+own_namespace != "" && code ~ /^namespace muster[ :]/ && code !~ "^namespace " own_namespace "( |::)" {
+    report(FNR, "code in this directory belongs in the namespace " own_namespace ", or in one inside it.")
+}
+
 code ~ /(sleep_for|sleep_until|usleep|nanosleep)[ \t]*\(/ {
     report(FNR, "do not sleep for a fixed time: wait on a condition with a generous bound, or use virtual time.")
 }
@@ -202,6 +209,10 @@ code ~ /(std::random_device|std::mt19937|std::rand[ \t]*\(|[^A-Za-z0-9_]getrando
 
 code ~ /std::(jthread|thread|async)[^A-Za-z0-9_]/ && code !~ /std::thread::id/ && !(folder in system_folders) && !is_test {
     report(FNR, "threads are made in os/ only; a core is owned by one strand.")
+}
+
+code ~ /std::[a-z_]*mutex [a-z_]+[;{]/ && !is_test && FILENAME ~ /^(muster|apps)\// {
+    report(FNR, "use a checked_mutex of muster/base/mutex.hpp, and mark what it guards with MUSTER_GUARDED_BY.")
 }
 
 code ~ /std::(async\(|j?thread[({])|pthread_create/ && !is_test && FILENAME ~ /^(muster|apps)\// {

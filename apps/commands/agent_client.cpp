@@ -34,8 +34,9 @@ constexpr std::chrono::seconds agent_request_timeout{300};
 /// The timeout for a rollout. It is almost unlimited, because a rollout takes as long as its servers need.
 constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
 
-std::chrono::seconds timeout_of(const api::request& asked) {
-  return asked.method != "GET" && api::waits_for_servers(asked.target) ? agent_rollout_timeout : agent_request_timeout;
+std::chrono::seconds timeout_of(const grid::front_end::api::request& asked) {
+  return asked.method != "GET" && grid::front_end::api::waits_for_servers(asked.target) ? agent_rollout_timeout
+                                                                                        : agent_request_timeout;
 }
 
 std::optional<std::int64_t> loopback_port_of(const std::string& url) {
@@ -46,7 +47,7 @@ std::optional<std::int64_t> loopback_port_of(const std::string& url) {
   return config::parse_integer(authority.port.value_or(parts.has_tls ? "443" : "80"));
 }
 
-std::string member_of_answer(const api::response& answer, std::string_view name) {
+std::string member_of_answer(const grid::front_end::api::response& answer, std::string_view name) {
   boost::json::error_code ignored;
   return operate::field(boost::json::parse(answer.body, ignored), name);
 }
@@ -69,7 +70,7 @@ bool has_competing_variables(const property_arguments& arguments) {
 
 }  // namespace
 
-result<void> check_grid_release(const api::response& greeting) {
+result<void> check_grid_release(const grid::front_end::api::response& greeting) {
   const auto member = [&](std::string_view name) { return printable(member_of_answer(greeting, name)); };
   if (greeting.status != 200) return {};
   if (member("version").empty()) return fail(old_peer_refusal(member("replica"), "0.3.0 or earlier"));
@@ -79,7 +80,7 @@ result<void> check_grid_release(const api::response& greeting) {
 }
 
 result<agent_client> agent_client::connect(const config::property_map& properties, need needs) {
-  const auto access = client::find_agent({.address = std::string{config::value_of(properties, config::agent_property)}},
+  const auto access = client::find_agent({.address = std::string{config::value_of(properties, agent_property)}},
                                          "--agent and MUSTER_ADDR take");
   if (!access) return fail(access.error());
   const auto timeouts = command_timeouts::of(properties);
@@ -111,8 +112,8 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
               access->url, refusal);
 }
 
-result<api::response> agent_client::greet() {
-  const api::request question{"GET", "/api/v1/caller"};
+result<grid::front_end::api::response> agent_client::greet() {
+  const grid::front_end::api::request question{"GET", "/api/v1/caller"};
   auto answer = send(question);
   if (!answer) return answer;
   const auto local_port = loopback_port_of(url_);
@@ -126,7 +127,9 @@ result<api::response> agent_client::greet() {
     } else {
       token_.clear();
     }
-    if (token_.empty()) root_token_ = read_local_token(file.replace_filename(front_end::root_token_name), *local_port);
+    if (token_.empty()) {
+      root_token_ = read_local_token(file.replace_filename(grid::front_end::root_token_name), *local_port);
+    }
     if (answer->status == 401 && !root_token_.empty()) answer = send(question);
     if (!answer) return answer;
   }
@@ -139,7 +142,7 @@ result<api::response> agent_client::greet() {
   return answer;
 }
 
-result<api::response> agent_client::call(const api::request& asked) const {
+result<grid::front_end::api::response> agent_client::call(const grid::front_end::api::request& asked) const {
   if (!*is_rejected_) {
     auto answer = send(asked);
     if (!answer || answer->status != 401 || !has_credentials()) return answer;
@@ -151,21 +154,21 @@ result<api::response> agent_client::call(const api::request& asked) const {
               "the login or the token is not accepted any more; set MUSTER_TOKEN to a valid token");
 }
 
-curl::http_call agent_client::call_for(const api::request& asked) const {
+curl::http_call agent_client::call_for(const grid::front_end::api::request& asked) const {
   curl::http_call request{.method = asked.method,
                           .url = url_ + asked.target,
                           .body = asked.body,
                           .timeout = timeout_of(asked),
                           .tls = {.ca_file = authority_file_}};
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
-  if (!root_token_.empty() && api::needs_of(asked).admits_root) {
+  if (!root_token_.empty() && grid::front_end::api::needs_of(asked).admits_root) {
     request.headers["Authorization"] = "Bearer " + root_token_;
   }
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
   return request;
 }
 
-result<curl::http_response> agent_client::await_answer(const api::request& asked) const {
+result<curl::http_response> agent_client::await_answer(const grid::front_end::api::request& asked) const {
   const auto probe = [ping = call_for({"GET", "/api/v1/ping"})](duration timeout, const std::stop_token& stop) {
     auto request = ping;
     request.timeout = timeout;
@@ -194,7 +197,7 @@ result<curl::http_response> agent_client::await_answer(const api::request& asked
   return watch_->await(read, probe, call);
 }
 
-result<api::response> agent_client::send(const api::request& asked) const {
+result<grid::front_end::api::response> agent_client::send(const grid::front_end::api::request& asked) const {
   auto answer = await_answer(asked);
   if (!answer) {
     const auto& [code, reason] = answer.error();
@@ -209,7 +212,7 @@ result<api::response> agent_client::send(const api::request& asked) const {
                 "--agent or --locator{}",
                 url_, reason, url_.starts_with("https:") ? "; if that port does not serve HTTPS, use http://" : "");
   }
-  api::response response{answer->status, std::move(answer->body)};
+  grid::front_end::api::response response{answer->status, std::move(answer->body)};
   if (response.status != 401) return response;
   boost::json::error_code ignored;
   auto refusal = boost::json::parse(response.body, ignored);
@@ -255,13 +258,13 @@ void grid_address::warn_of_options_for_ice() const {
   }
   warn_of_unused_except(
       arguments,
-      {config::agent_property, "Ice.Config", "IceGridAdmin.Username", "IceGridAdmin.Password", "IceGridAdmin.Replica"},
+      {agent_property, "Ice.Config", "IceGridAdmin.Username", "IceGridAdmin.Password", "IceGridAdmin.Replica"},
       "when the command connects to an agent, because it then uses HTTP instead of Ice");
 }
 
 bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties) {
   const bool has_file = properties.contains("Ice.Config") || has_argument(arguments, "Ice.Config");
-  return has_ice_locator(arguments, properties) || (has_file && !properties.contains(config::agent_property));
+  return has_ice_locator(arguments, properties) || (has_file && !properties.contains(agent_property));
 }
 
 result<grid_address> find_grid(std::string_view program, const property_arguments& arguments,
@@ -272,7 +275,7 @@ result<grid_address> find_grid(std::string_view program, const property_argument
   if (!timeouts) return fail(timeouts.error());
   grid_address found{*std::move(properties), /*agent=*/std::nullopt, arguments, *timeouts};
   if (is_configured_for_ice(arguments, found.properties)) {
-    if (found.properties.contains(config::agent_property)) {
+    if (found.properties.contains(agent_property)) {
       print_warning_once("--agent", "--agent is ignored, because Ice's configuration or --locator names a registry");
     } else if (has_competing_variables(arguments)) {
       print_warning_once("MUSTER_ADDR", "MUSTER_ADDR is ignored, because ICE_CONFIG is set too; unset one of them");
@@ -282,7 +285,7 @@ result<grid_address> find_grid(std::string_view program, const property_argument
     // pass if it has an option such as ` -h`.
     const auto parsed = config::parse_proxy(locator);
     if (!locator.empty() && (parsed ? parsed->endpoints.empty() : !locator.contains(" -"))) {
-      return fail(ice::explain_bad_locator(locator));
+      return fail(grid::ice::explain_bad_locator(locator));
     }
     return found;
   }

@@ -36,13 +36,13 @@ class agent_client {
     local_token,
   };
 
-  /// Finds the agent's address and the credentials (docs/reference/command-line.md), and fetches the `greeting` from
-  /// it.
+  /// Finds the agent's address and the credentials (docs/reference/formats.md#how-a-command-finds-the-grid), and
+  /// fetches the `greeting` from it.
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties, need needs = need::replica);
 
   /// Sends the request, and waits for the answer while the agent works; see `peer_watch`. Once the credentials are
   /// rejected, each call fails with `permission_denied`, and sends nothing.
-  [[nodiscard]] result<api::response> call(const api::request& asked) const;
+  [[nodiscard]] result<grid::front_end::api::response> call(const grid::front_end::api::request& asked) const;
   [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
   [[nodiscard]] bool has_only_root_token() const noexcept { return !root_token_.empty(); }
   /// Adds the locator, the login and the CA file for a session over Ice. An existing login or CA file is kept.
@@ -51,10 +51,10 @@ class agent_client {
  private:
   agent_client() = default;
 
-  [[nodiscard]] result<api::response> greet();
-  [[nodiscard]] curl::http_call call_for(const api::request& asked) const;
-  [[nodiscard]] result<curl::http_response> await_answer(const api::request& asked) const;
-  [[nodiscard]] result<api::response> send(const api::request& asked) const;
+  [[nodiscard]] result<grid::front_end::api::response> greet();
+  [[nodiscard]] curl::http_call call_for(const grid::front_end::api::request& asked) const;
+  [[nodiscard]] result<curl::http_response> await_answer(const grid::front_end::api::request& asked) const;
+  [[nodiscard]] result<grid::front_end::api::response> send(const grid::front_end::api::request& asked) const;
   [[nodiscard]] bool has_credentials() const noexcept { return !token_.empty() || !login_.empty(); }
 
   std::string url_;
@@ -68,7 +68,7 @@ class agent_client {
 };
 
 /// Fails if the answer of `/api/v1/caller` shows that the replica or its master runs a release before `oldest_peer`.
-[[nodiscard]] result<void> check_grid_release(const api::response& greeting);
+[[nodiscard]] result<void> check_grid_release(const grid::front_end::api::response& greeting);
 
 /// Where a command finds the grid.
 struct grid_address {

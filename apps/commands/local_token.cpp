@@ -22,7 +22,7 @@ bool has_foreign_listener(std::int64_t port, uid_t owner) {
     std::ifstream table{path};
     std::string line;
     for (std::getline(table, line); std::getline(table, line);) {
-      const auto row = os::parse_socket(line);
+      const auto row = grid::node::processes::parse_socket(line);
       if (row.state != listening) break;
       if (row.port() == port && row.user != 0 && row.user != owner) return true;
     }
@@ -39,10 +39,10 @@ std::string read_local_token(const std::string& file, std::int64_t port) {
   struct stat status{};
   if (!in || ::fstat(in.get(), &status) != 0 || !S_ISREG(status.st_mode)) return {};
   if ((::geteuid() != 0 && status.st_uid != ::geteuid()) || has_foreign_listener(port, status.st_uid)) return {};
-  std::array<char, front_end::first_token_bytes_max + 1> text{};
+  std::array<char, grid::front_end::first_token_bytes_max + 1> text{};
   const auto size = ::read(in.get(), text.data(), text.size());
   if (size <= 0) return {};
-  return front_end::parse_first_token({text.data(), static_cast<std::size_t>(size)}).value_or("");
+  return grid::front_end::parse_first_token({text.data(), static_cast<std::size_t>(size)}).value_or("");
 }
 
 }  // namespace muster::apps

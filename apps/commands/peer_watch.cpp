@@ -28,12 +28,11 @@ duration silent_time() {
 }  // namespace
 
 result<command_timeouts> command_timeouts::of(const config::property_map& properties) {
-  const auto text = config::value_of(properties, config::timeout_property);
+  const auto text = config::value_of(properties, timeout_property);
   if (text.empty()) return command_timeouts{};
   const auto time = parse_duration(text);
   if (time && *time >= std::chrono::seconds{1} && *time <= std::chrono::hours{24}) return command_timeouts{*time};
-  return fail(errc::invalid_argument, "{}={}: expected a time with a unit, from 1s to 24h", config::timeout_property,
-              text);
+  return fail(errc::invalid_argument, "{}={}: expected a time with a unit, from 1s to 24h", timeout_property, text);
 }
 
 instant command_timeouts::deadline() const { return os::now() + silence - silent_time(); }
@@ -73,7 +72,7 @@ bool peer_watch::watch(request_kind kind, const probe& ask, const std::function<
 }
 
 void peer_watch::keep_probing(const probe& ask) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (os::now() < next_probe_at_ || (probe_.valid() && probe_.wait_for(duration{}) != std::future_status::ready)) {
     return;
   }

@@ -4,13 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <future>
-#include <mutex>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <type_traits>
 
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/os/thread_start.hpp"
@@ -79,9 +79,9 @@ class peer_watch {
   const command_timeouts timeouts_;
   std::atomic<bool> has_given_up_{false};
   std::stop_source end_;
-  std::mutex mutex_;  ///< guards the members below
-  instant next_probe_at_;
-  os::pending_call<void> probe_;
+  checked_mutex mutex_;
+  instant next_probe_at_ MUSTER_GUARDED_BY(mutex_);
+  os::pending_call<void> probe_ MUSTER_GUARDED_BY(mutex_);
 };
 
 /// If the outcome of a change is unknown, adds how to find it out. `resource` is the first segment of the change's

@@ -25,8 +25,8 @@ void warn_of_options_unused_by_ice(const property_arguments& arguments, const co
            properties.contains("Ice.Plugin." + prefix) || argument.first.starts_with("Muster.Tls.");
   });
   warn_of_unused_except(others,
-                        {config::agent_property, "IceGridAdmin.Username", "IceGridAdmin.Password",
-                         "IceGridAdmin.Replica", "IceGridAdmin.AuthenticateUsingSSL"},
+                        {agent_property, "IceGridAdmin.Username", "IceGridAdmin.Password", "IceGridAdmin.Replica",
+                         "IceGridAdmin.AuthenticateUsingSSL"},
                         "on this command");
 }
 
@@ -48,7 +48,7 @@ result<void> registry_login::make_communicator() {
     const auto lacks_login = error_without_login(*address());
     return fail(lacks_login && !address()->agent->peer().is_admin ? *lacks_login : properties.error());
   }
-  if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail(usable.error());
+  if (const auto usable = grid::daemon::check_encrypted_key(*properties); !usable) return fail(usable.error());
   warn_of_options_unused_by_ice(properties_, *properties);
   // Allow messages of 256 MiB, because a large application can exceed Ice's default limit of 1 MiB.
   properties->try_emplace("Ice.MessageSizeMax", "262144");
@@ -57,7 +57,7 @@ result<void> registry_login::make_communicator() {
   const auto locator = config::value_of(*properties, "Ice.Default.Locator");
   auto communicator = ice::make_client_communicator(*properties, locator);
   if (!communicator && !locator.empty() && !config::parse_proxy(locator)) {
-    return fail(ice::explain_bad_locator(locator));
+    return fail(grid::ice::explain_bad_locator(locator));
   }
   if (!communicator) return fail(communicator.error());
   communicator_ = *std::move(communicator);
@@ -67,14 +67,14 @@ result<void> registry_login::make_communicator() {
   return {};
 }
 
-result<ice::admin_client> registry_login::log_in() {
+result<grid::ice::admin_client> registry_login::log_in() {
   if (const auto made = communicator_ ? result<void>{} : make_communicator(); !made) return fail(made.error());
   const auto& timeouts = address()->timeouts;
   set_peer_works(false);
   auto pending = os::start_call("login", [&] {
-    return ice::admin_client::log_in(communicator_.communicator(), purpose_, ice::admin_client::location::remote,
-                                     error_without_login(*address()),
-                                     {timeouts.failover(), timeouts.deadline() - os::now()});
+    return grid::ice::admin_client::log_in(communicator_.communicator(), purpose_,
+                                           grid::ice::admin_client::location::remote, error_without_login(*address()),
+                                           {timeouts.failover(), timeouts.deadline() - os::now()});
   });
   if (pending.wait_for(timeouts.notice()) != std::future_status::ready) {
     operate::announce_wait("waiting for a replica to accept the login");
@@ -89,11 +89,11 @@ const result<grid_address>& registry_login::address() {
   return *address_;
 }
 
-result<const ice::admin_client*> registry_login::client() {
+result<const grid::ice::admin_client*> registry_login::client() {
   return open().transform([](const auto& current) { return &std::as_const(current->client); });
 }
 
-result<api::response> registry_login::call(const api::request& asked) {
+result<grid::front_end::api::response> registry_login::call(const grid::front_end::api::request& asked) {
   using enum peer_watch::request_kind;
   if (!has_checked_release_) {
     const auto greeting = ask(read, [](const auto& client) { return client.call({"GET", "/api/v1/caller"}); });
@@ -104,15 +104,15 @@ result<api::response> registry_login::call(const api::request& asked) {
 }
 
 result<std::shared_ptr<registry_login::session>> registry_login::open() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (session_) return *session_;
-  return session_.emplace(log_in().transform([this](ice::admin_client&& client) {
+  return session_.emplace(log_in().transform([this](grid::ice::admin_client&& client) {
     return std::make_shared<session>(std::move(client), address()->timeouts);
   }));
 }
 
 void registry_login::close(const std::shared_ptr<session>& lost) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (session_ && session_->value_or(nullptr) == lost) session_.reset();
 }
 

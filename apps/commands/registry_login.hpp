@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include <Ice/Ice.h>
 
 #include "apps/commands/agent_client.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
 
 namespace muster::apps {
@@ -19,7 +19,8 @@ namespace muster::apps {
 class registry_login {
  public:
   registry_login(std::vector<std::pair<std::string, std::string>> properties,
-                 ice::admin_client::purpose session_purpose, agent_client::need needs = agent_client::need::replica)
+                 grid::ice::admin_client::purpose session_purpose,
+                 agent_client::need needs = agent_client::need::replica)
       : properties_{std::move(properties)}, purpose_{session_purpose}, needs_{needs} {}
 
   /// Returns the grid's address. The first call looks it up, and later calls return the same result.
@@ -28,14 +29,14 @@ class registry_login {
   [[nodiscard]] command_timeouts timeouts() { return address() ? address()->timeouts : command_timeouts{}; }
   /// Logs in at the first call. If that fails, later calls return the same error. The calls through this client are not
   /// watched, so use only those that have a short timeout.
-  [[nodiscard]] result<const ice::admin_client*> client();
+  [[nodiscard]] result<const grid::ice::admin_client*> client();
 
   /// Passes the session to `call`, and waits for its result while the replica works; see `peer_watch`. A read that gets
   /// no answer is repeated once after a new login, which may choose another replica. After the first change, that
   /// happens only if the connection has broken. It is thread-safe.
   template <typename Call>
-  [[nodiscard]] std::invoke_result_t<Call, const ice::admin_client&> ask(peer_watch::request_kind kind,
-                                                                         const Call& call) {
+  [[nodiscard]] std::invoke_result_t<Call, const grid::ice::admin_client&> ask(peer_watch::request_kind kind,
+                                                                               const Call& call) {
     using enum peer_watch::request_kind;
     if (kind == change) {
       has_sent_change_ = true;
@@ -49,14 +50,14 @@ class registry_login {
   }
 
   /// Sends a request to `/api/v1/` with `ask`. Before the first one, it refuses a grid whose release is too old.
-  [[nodiscard]] result<api::response> call(const api::request& asked);
+  [[nodiscard]] result<grid::front_end::api::response> call(const grid::front_end::api::request& asked);
 
  private:
   struct session {
-    session(ice::admin_client&& logged_in, command_timeouts timeouts)
+    session(grid::ice::admin_client&& logged_in, command_timeouts timeouts)
         : client{std::move(logged_in)}, watch{"the registry", timeouts} {}
 
-    ice::admin_client client;
+    grid::ice::admin_client client;
     peer_watch watch;
 
     template <typename Call>
@@ -79,17 +80,17 @@ class registry_login {
   [[nodiscard]] result<std::shared_ptr<session>> open();
   void close(const std::shared_ptr<session>& lost);
   [[nodiscard]] result<void> make_communicator();
-  [[nodiscard]] result<ice::admin_client> log_in();
+  [[nodiscard]] result<grid::ice::admin_client> log_in();
 
   std::vector<std::pair<std::string, std::string>> properties_;
-  ice::admin_client::purpose purpose_;
+  grid::ice::admin_client::purpose purpose_;
   agent_client::need needs_;
   std::optional<result<grid_address>> address_;
   Ice::CommunicatorHolder communicator_;
   std::atomic<bool> has_sent_change_{false};
   std::atomic<bool> has_checked_release_{false};
-  std::mutex mutex_;  ///< guards `session_`
-  std::optional<result<std::shared_ptr<session>>> session_;
+  checked_mutex mutex_;
+  std::optional<result<std::shared_ptr<session>>> session_ MUSTER_GUARDED_BY(mutex_);
 };
 
 }  // namespace muster::apps

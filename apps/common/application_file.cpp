@@ -10,19 +10,20 @@
 namespace muster::apps {
 namespace {
 
-result<descriptor::xml::source_file> read_source_file(const std::string& path, std::size_t bytes_max) {
+result<grid::catalog::descriptor::xml::source_file> read_source_file(const std::string& path, std::size_t bytes_max) {
   const auto content = os::read_file(path, bytes_max);
   if (!content) return fail(content.error());
   std::error_code failure;  // if there is no canonical path, as for a pipe, `path` is used as given
   const auto canonical = std::filesystem::canonical(path, failure);
-  return descriptor::xml::source_file{failure ? path : canonical.string(), {content->begin(), content->end()}};
+  return grid::catalog::descriptor::xml::source_file{failure ? path : canonical.string(),
+                                                     {content->begin(), content->end()}};
 }
 
 }  // namespace
 
-result<descriptor::xml::loaded_application> read_application_file(const std::string& path,
-                                                                  const descriptor::xml::options& options) {
-  return descriptor::xml::read_application(path, read_source_file, options);
+result<grid::catalog::descriptor::xml::loaded_application> read_application_file(
+    const std::string& path, const grid::catalog::descriptor::xml::options& options) {
+  return grid::catalog::descriptor::xml::read_application(path, read_source_file, options);
 }
 
 result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string& path) {
@@ -39,23 +40,23 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
                                                          const std::string& path,
                                                          std::span<const std::string> targets_and_variables,
                                                          const std::filesystem::path& last_deployed_file) {
-  using location = ice::admin_client::location;
+  using location = grid::ice::admin_client::location;
   const bool is_collocated = communicator->getProperties()->getPropertyAsInt("IceGrid.Node.CollocateRegistry") > 0;
-  const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::for_writing,
-                                                is_collocated ? location::collocated : location::remote);
+  const auto client = grid::ice::admin_client::log_in(communicator, grid::ice::admin_client::purpose::for_writing,
+                                                      is_collocated ? location::collocated : location::remote);
   if (!client) return fail(client.error());
-  auto options = descriptor::xml::options_from(targets_and_variables);
+  auto options = grid::catalog::descriptor::xml::options_from(targets_and_variables);
   options.default_templates = [&] { return client->default_templates(); };
   auto loaded = read_application_file(path, options);
   if (!loaded) return fail(loaded.error());
 
-  const bytes encoded = descriptor::encode(loaded->descriptor);
+  const bytes encoded = grid::catalog::descriptor::encode(loaded->descriptor);
   const auto last_deployed = os::read_file(last_deployed_file, encoded.size());
   if (!last_deployed && last_deployed.error().code == errc::io_error) return fail(last_deployed.error());
   if (last_deployed == encoded) {
     const auto deployed = client->application(loaded->descriptor.name);
     if (!deployed && deployed.error().code != errc::not_found) return fail(deployed.error());
-    if (deployed && descriptor::encode(deployed->descriptor) != encoded) {
+    if (deployed && grid::catalog::descriptor::encode(deployed->descriptor) != encoded) {
       loaded->warnings.push_back(
           fmt::format("{}: not deployed again, because application '{}' has changed since the last deployment and this "
                       "file has not; to replace the application, run muster app sync",
@@ -63,7 +64,7 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
     }
     if (deployed) return std::move(loaded->warnings);
   }
-  auto stored = client->sync(loaded->descriptor, ice::admin_client::restarts::allowed);
+  auto stored = client->sync(loaded->descriptor, grid::ice::admin_client::restarts::allowed);
   if (!stored && stored.error().code == errc::not_found) stored = client->add(loaded->descriptor);
   if (!stored) return fail(stored.error().code, "{}: {}", path, stored.error().message);
   if (const auto saved = os::save_file(last_deployed_file, encoded); !saved) {

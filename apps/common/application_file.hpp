@@ -13,8 +13,8 @@
 namespace muster::apps {
 
 /// Reads an application from an XML file and from the files that it includes. The result is not validated.
-[[nodiscard]] result<descriptor::xml::loaded_application> read_application_file(
-    const std::string& path, const descriptor::xml::options& options = {});
+[[nodiscard]] result<grid::catalog::descriptor::xml::loaded_application> read_application_file(
+    const std::string& path, const grid::catalog::descriptor::xml::options& options = {});
 
 /// Reads the XML file that `IceGrid.Registry.DefaultTemplates` names, and keeps only the templates and property sets.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string& path);

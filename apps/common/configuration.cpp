@@ -33,7 +33,7 @@ struct copied_pipes {
       if (offset == std::string::npos) continue;
       previous_end = offset + file.size();
       if (std::error_code ignored; !std::filesystem::is_fifo(file, ignored)) continue;
-      auto copy = os::read_text_file(file, configuration_bytes_max).and_then(os::file_in_memory);
+      auto copy = grid::daemon::read_text_file(file, configuration_bytes_max).and_then(grid::daemon::file_in_memory);
       if (!copy) return fail(copy.error().code, "Ice.Config: {}", copy.error().message);
       const std::string path = fmt::format("/proc/self/fd/{}", copy->get());
       list.replace(offset, file.size(), path);
@@ -61,13 +61,13 @@ result<configuration> load_configuration(property_arguments arguments) {
                   "Ice.Config: '{}' is a directory; give one or more files, separated by commas", file);
     }
     if (!std::filesystem::is_regular_file(file, ignored)) continue;
-    const auto text = os::read_text_file(file, configuration_bytes_max);
+    const auto text = grid::daemon::read_text_file(file, configuration_bytes_max);
     if (!text) return fail(text.error().code, "Ice.Config: {}", text.error().message);
     out.sources.add_file(pipes.pipe_by_copy.contains(file) ? pipes.pipe_by_copy[file] : file, *text);
   }
   for (const auto& [name, value] : arguments) out.sources.add_argument(name);
   out.warnings = out.sources.warnings();
-  config::replace_crypt_plugin(out.properties, out.warnings);
+  grid::daemon::replace_crypt_plugin(out.properties, out.warnings);
   return out;
 }
 
@@ -78,31 +78,31 @@ result<configuration> load_configuration(property_arguments arguments) {
 /// - The database records an instance name other than the default, as a promoted slave's does.
 /// - The database has data but records no instance name, because an earlier version of Muster wrote it.
 result<bool> takes_instance_name_from_locator(const config::property_map& properties,
-                                              const config::start_options& start) {
+                                              const grid::daemon::start_options& start) {
   if (start.initialise_from_replica || config::value_of(properties, "Muster.Registry.FirstRole") == "slave") {
     return true;
   }
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
   // Resolve a relative path against / if the daemon will change to that directory before it opens the database.
-  const auto database = os::measure_database(start.changes_directory ? "/" / path : path);
+  const auto database = grid::replication::measure_database(start.changes_directory ? "/" / path : path);
   if (!database && database.error().code == errc::not_found) return false;
   if (!database && database.error().code == errc::corrupt) return true;
   if (!database) return fail(database.error());
   if (database->instance_name.empty()) return !database->state.empty();
-  return database->instance_name != config::default_instance_name;
+  return database->instance_name != grid::daemon::default_instance_name;
 }
 
-result<void> choose_instance_name(configuration& loaded, const config::start_options& start) {
-  const auto suggested_name = config::name_suggested_by_locator(loaded.properties);
+result<void> choose_instance_name(configuration& loaded, const grid::daemon::start_options& start) {
+  const auto suggested_name = grid::daemon::name_suggested_by_locator(loaded.properties);
   if (!suggested_name) return {};
   const auto takes_name = takes_instance_name_from_locator(loaded.properties, start);
   if (!takes_name) return fail(takes_name.error());
-  config::set_instance_name(loaded.properties,
-                            *takes_name ? *suggested_name : std::string{config::default_instance_name});
+  grid::daemon::set_instance_name(loaded.properties,
+                                  *takes_name ? *suggested_name : std::string{grid::daemon::default_instance_name});
   if (*takes_name) return {};
   loaded.warnings.push_back(fmt::format(
       "Ice.Default.Locator names the instance {}, but this master serves {}, because IceGrid.InstanceName is not set",
-      *suggested_name, config::default_instance_name));
+      *suggested_name, grid::daemon::default_instance_name));
   return {};
 }
 
@@ -112,7 +112,7 @@ void warn_of_unknown_ice_properties(configuration& loaded) {
   for (const auto& [name, value] : loaded.properties) {
     if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;
     loaded.warnings.push_back(
-        name + (config::is_property_of_ice_38(name)
+        name + (grid::daemon::is_property_of_ice_38(name)
                     ? " has no effect, because it is a property of Ice 3.8 that Muster cannot translate to Ice 3.7"
                     : " is not a property of Ice; check its spelling"));
   }
@@ -135,36 +135,37 @@ void warn_of_overrides_by_environment(const property_arguments& arguments, const
 /// tool may share its files with other programs.
 void translate_for_tool(const property_arguments& arguments, config::property_map& properties) {
   std::vector<std::string> warnings;
-  const auto ignored = config::translate_ice_38(properties, warnings);
+  const auto ignored = grid::daemon::translate_ice_38(properties, warnings);
   for (const auto& [name, value] : arguments) {
     if (ignored.contains(name)) {
       warn_of_unused(name, "because its value is not a whole number, or because an Ice 3.7 property overrides it");
     } else if (properties.contains(name) && ice::is_unknown_to_ice(name)) {
-      warn_of_unused(name, config::is_property_of_ice_38(name) ? "in Ice 3.7" : "in Ice; check its spelling");
+      warn_of_unused(name, grid::daemon::is_property_of_ice_38(name) ? "in Ice 3.7" : "in Ice; check its spelling");
     }
   }
   // Remove the remaining properties of Ice 3.8, because Ice 3.7 would warn of each one.
   std::erase_if(properties, [](const auto& one) {
-    return config::is_property_of_ice_38(one.first) && ice::is_unknown_to_ice(one.first);
+    return grid::daemon::is_property_of_ice_38(one.first) && ice::is_unknown_to_ice(one.first);
   });
 }
 
 }  // namespace
 
-result<configuration> load_daemon_configuration(const property_arguments& arguments, config::daemon_kind kind,
-                                                const config::start_options& start, const property_defaults& defaults) {
+result<configuration> load_daemon_configuration(const property_arguments& arguments, grid::daemon::daemon_kind kind,
+                                                const grid::daemon::start_options& start,
+                                                const property_defaults& defaults) {
   auto loaded = load_configuration(arguments);
   if (!loaded) return loaded;
   auto added = defaults ? defaults(loaded->properties) : config::property_map{};
   if (!added) return fail(added.error().code, "{}", loaded->explain(added.error().message));
   loaded->properties.merge(*added);
   if (!has_argument(arguments, "Ice.Config")) warn_of_overrides_by_environment(arguments, *added, *loaded);
-  config::translate_ice_38(loaded->properties, loaded->warnings);
+  grid::daemon::translate_ice_38(loaded->properties, loaded->warnings);
   warn_of_unknown_ice_properties(*loaded);
-  config::warn_of_unused_properties(loaded->properties, loaded->warnings);
-  auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);
-  const bool has_registry = kind == config::daemon_kind::registry ||
-                            config::value_reader{loaded->properties}.boolean("IceGrid.Node.CollocateRegistry");
+  grid::daemon::warn_of_unused_properties(loaded->properties, loaded->warnings);
+  auto checked = grid::daemon::check_process_properties(loaded->properties, start, loaded->warnings);
+  const bool has_registry = kind == grid::daemon::daemon_kind::registry ||
+                            grid::daemon::value_reader{loaded->properties}.boolean("IceGrid.Node.CollocateRegistry");
   if (checked && has_registry) checked = choose_instance_name(*loaded, start);
   if (!checked) return fail(checked.error().code, "{}", loaded->explain(checked.error().message));
   return loaded;
@@ -176,7 +177,7 @@ result<config::property_map> load_tool_properties(std::string_view program, cons
   for (const auto& warning : loaded->sources.warnings()) print_warning(program, warning);
   translate_for_tool(arguments, loaded->properties);
   // Drop registry plug-ins. The file may be a registry's configuration, and those plug-ins cannot run in a tool.
-  return ice::without_registry_plugins(std::move(loaded->properties));
+  return grid::ice::without_registry_plugins(std::move(loaded->properties));
 }
 
 }  // namespace muster::apps

@@ -17,7 +17,7 @@ using property_arguments = std::vector<std::pair<std::string, std::string>>;
 /// The properties of a program's command line and configuration files.
 struct configuration {
   config::property_map properties;
-  config::property_sources sources{};
+  grid::daemon::property_sources sources{};
   std::vector<std::string> warnings{};
 
   /// If `message` begins with the name of a property, appends the file and line that set the property.
@@ -31,8 +31,8 @@ using property_defaults = std::function<result<config::property_map>(const confi
 /// Loads and checks the properties of a daemon. If a master has no instance name, this function chooses one, and may
 /// read the database to do so.
 [[nodiscard]] result<configuration> load_daemon_configuration(const property_arguments& arguments,
-                                                              config::daemon_kind kind,
-                                                              const config::start_options& start,
+                                                              grid::daemon::daemon_kind kind,
+                                                              const grid::daemon::start_options& start,
                                                               const property_defaults& defaults = {});
 
 /// Loads the properties of a tool, and warns of configuration lines that have no effect. Unknown property names in a

@@ -11,7 +11,7 @@ namespace muster::apps {
 std::string grid_options_text(const property_arguments& arguments) {
   std::string text;
   for (const auto& [name, value] : arguments) {
-    if (name == config::agent_property) {
+    if (name == agent_property) {
       text += " --agent " + shell_word(value);
     } else if (name == "Ice.Config" || name == "Ice.Default.Locator") {
       text += fmt::format(" --{}={}", name, shell_word(value));

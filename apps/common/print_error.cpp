@@ -41,8 +41,8 @@ void print_error(std::string_view program, std::string_view message) { print_dia
 void print_error(std::string_view program, const error& cause) {
   print_error(program, cause.message);
   if (auto& errors = kept_errors()) {
-    errors->emplace_back(
-        boost::json::object{{"code", to_string(cause.code)}, {"message", api::to_json_text(cause.message)}});
+    errors->emplace_back(boost::json::object{{"code", to_string(cause.code)},
+                                             {"message", grid::front_end::api::to_json_text(cause.message)}});
   }
 }
 

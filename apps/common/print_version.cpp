@@ -13,7 +13,7 @@ void print_version(std::string_view program) {
   fmt::print("muster {}\n", MUSTER_VERSION);
 }
 
-int run(const config::show_version& command) {
+int run(const show_version& command) {
   print_result(command.writes_json, {{"version", MUSTER_VERSION}}, "muster " MUSTER_VERSION "\n");
   return 0;
 }

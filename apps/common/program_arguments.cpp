@@ -8,7 +8,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> split_properties(
     std::span<const std::string> arguments) {
@@ -127,7 +127,7 @@ void add_down_option(CLI::App& parser, bool& allows_down_nodes) {
 }
 
 std::string check_delay(const std::string& value) {
-  const bool is_valid = parse_duration(value) && parse_integer(value).value_or(0) == 0;
+  const bool is_valid = parse_duration(value) && config::parse_integer(value).value_or(0) == 0;
   return is_valid ? "" : "expected a time with a unit, such as 30s";
 }
 
@@ -142,4 +142,4 @@ CLI::Validator time_as_number_of(duration unit) {
   return CLI::Validator{convert, /*validator_desc=*/""};
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -12,7 +12,7 @@
 #include "muster/base/result.hpp"
 
 /// Options and properties that several commands have.
-namespace muster::config {
+namespace muster::apps {
 
 /// Returns the arguments that set a property (such as --Ice.Config=FILE) as names and values, and the other arguments.
 [[nodiscard]] std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> split_properties(
@@ -70,4 +70,4 @@ template <typename Number>
   return CLI::Validator{check, /*validator_desc=*/""};
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-namespace muster::config {
+namespace muster::apps {
 
 /// The name of the internal property in which a command stores the value of its option `--agent`.
 inline constexpr const char* agent_property = "Muster.Command.Agent";
@@ -20,4 +20,4 @@ inline constexpr const char* timeout_property = "Muster.Command.Timeout";
   return std::pair{std::move(name), equals == std::string::npos ? std::string{"1"} : argument.substr(equals + 1)};
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

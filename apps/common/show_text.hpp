@@ -2,11 +2,11 @@
 
 #include <string>
 
-namespace muster::config {
+namespace muster::apps {
 
 /// Prints `text` on standard output and exits with status 0.
 struct show_text {
   std::string text;
 };
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -26,7 +26,7 @@ void find_trusted_certificates() {
   // Set an environment variable, because only that reaches every user of OpenSSL in this process, including Ice's
   // plug-in.
   const auto* const found = std::find_if(certificate_files.begin(), certificate_files.end(), exists);
-  if (found != certificate_files.end()) os::environment::set_private_variable(file_variable, *found);
+  if (found != certificate_files.end()) grid::node::processes::environment::set_private_variable(file_variable, *found);
 }
 
 }  // namespace muster::apps

@@ -2,18 +2,18 @@
 
 #include <algorithm>
 #include <map>
-#include <mutex>
 #include <set>
 
 #include "apps/common/property_argument.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
+#include "muster/base/mutex.hpp"
 
 namespace muster::apps {
 namespace {
 
 std::string option_for(std::string_view name) {
-  static const std::map<std::string_view, const char*> options{{config::agent_property, "--agent"},
+  static const std::map<std::string_view, const char*> options{{agent_property, "--agent"},
                                                                {"Ice.Default.Locator", "--locator"},
                                                                {"IceGridAdmin.Replica", "-r/--replica"},
                                                                {"IceGridAdmin.Username", "-u/--username"},
@@ -29,9 +29,9 @@ bool has_argument(const property_arguments& arguments, std::string_view name) {
 }
 
 void print_warning_once(std::string_view name, const std::string& message) {
-  static std::mutex mutex;
-  static std::set<std::string> warned;
-  const std::lock_guard lock{mutex};
+  static checked_mutex mutex;
+  static std::set<std::string> warned MUSTER_GUARDED_BY(mutex);
+  const mutex_guard lock{mutex};
   if (warned.emplace(name).second) print_warning("muster", printable(message));
 }
 
@@ -50,7 +50,7 @@ void warn_of_unused_among(const property_arguments& arguments, std::initializer_
 void warn_of_unused_except(const property_arguments& arguments, std::initializer_list<std::string_view> used,
                            std::string_view circumstance) {
   for (const auto& [name, value] : arguments) {
-    if (name != config::timeout_property && std::ranges::count(used, name) == 0) warn_of_unused(name, circumstance);
+    if (name != timeout_property && std::ranges::count(used, name) == 0) warn_of_unused(name, circumstance);
   }
 }
 

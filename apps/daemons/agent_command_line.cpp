@@ -4,7 +4,7 @@
 
 #include "apps/daemons/daemon_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr const char* agent_description =
@@ -137,4 +137,4 @@ result<agent_command_line> parse_agent_command_line(std::string_view program, st
 
 std::string agent_help(std::string_view program) { return help_of(program, declare_agent); }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -8,7 +8,7 @@
 #include "apps/daemons/registry_command_line.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -49,4 +49,4 @@ struct agent_command_line : registry_command_line {
 /// Declares `muster agent`. Its options store their values in `line`.
 void declare_agent(verb_parser& verb, agent_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

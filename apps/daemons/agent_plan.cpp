@@ -45,7 +45,7 @@ result<agent_plan::server_address> read_server_address(const std::string& text) 
   if (config::parse_ip_address(text) || (!text.empty() && is_word_with(".-_", text))) {
     return agent_plan::server_address{text, ice_client_port};
   }
-  const auto parsed = config::parse_host_port(text);
+  const auto parsed = grid::daemon::parse_host_port(text);
   if (parsed && is_word_with(".-_:", parsed->host)) return agent_plan::server_address{parsed->host, parsed->port};
   return fail(errc::invalid_argument, "--join {}: expected HOST or HOST:PORT", text);
 }
@@ -118,7 +118,8 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
 
 /// Returns the address that the agent had in its last run, if this machine still has it.
 std::optional<std::string> last_own_address(const std::filesystem::path& data) {
-  const auto stored = os::state_file{data / "node/muster/address", envelope::bare_form::text}.read();
+  const auto stored =
+      grid::node::processes::state_file{data / "node/muster/address", grid::node::envelope::bare_form::text}.read();
   const auto address =
       stored ? config::parse_ip_address(std::string{stored->content.begin(), stored->content.end()}) : std::nullopt;
   if (!address || !os::read_local_network().external.contains(*address)) return std::nullopt;
@@ -187,7 +188,7 @@ result<void> plan_addresses(agent_plan& plan) {
 /// Whether the property makes the agent listen, or look for replicas, beyond loopback.
 bool leaves_loopback(const std::string& name, const std::string& value, const config::property_map& given) {
   if (name.starts_with("Muster.") && name.ends_with(".Endpoint")) {
-    const auto address = config::parse_host_port(value);
+    const auto address = grid::daemon::parse_host_port(value);
     return address && !is_on_loopback(address->host);
   }
   std::vector<config::endpoint_text> endpoints;
@@ -208,7 +209,8 @@ result<void> plan_identity(agent_plan& plan) {
     if (options.name.empty()) options.name = os::host_name();
     return {};
   }
-  const auto certified = os::read_identity(std::filesystem::path{options.tls} / os::certificate_file);
+  const auto certified =
+      grid::daemon::read_identity(std::filesystem::path{options.tls} / grid::daemon::certificate_file);
   if (!certified) return fail(errc::invalid_argument, "--tls: {}", certified.error().message);
   plan.may_run_programs = certified->may_run_programs;
   if (options.name.empty()) options.name = certified->name;
@@ -218,7 +220,7 @@ result<void> plan_identity(agent_plan& plan) {
                 "--name if this is the right one",
                 options.name, options.tls, certified->name);
   }
-  if (!options.is_server || certified->role == os::machine_role::server) return {};
+  if (!options.is_server || certified->role == grid::daemon::machine_role::server) return {};
   return fail(
       errc::invalid_argument,
       "--server: the certificate in '{}' was made for a client agent; make one with `muster tls certificate --server`",
@@ -302,7 +304,7 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
   if (options.tls.empty() && !options.is_dev && !options.is_insecure) out["Muster.Peers.RequireOwnUser"] = "1";
 }
 
-std::string headline_of(const config::node_settings& settings, first_contact contact) {
+std::string headline_of(const grid::daemon::node_settings& settings, first_contact contact) {
   // Ignore a failure to connect to the agent's own replica, which opens its client port only after it has joined.
   const auto is_own = [&](const auto& failed) {
     return failed.first.starts_with(settings.registry->endpoints.client + ' ');
@@ -310,9 +312,9 @@ std::string headline_of(const config::node_settings& settings, first_contact con
   if (settings.registry) std::erase_if(contact.failures, is_own);
   const bool is_alone = settings.registry && contact.replicas.size() == 1 && contact.replicas.contains(settings.name);
   if (!contact.replicas.empty() && (!is_alone || contact.failures.empty())) {
-    if (!contact.trouble.empty()) {
+    if (!contact.status_message.empty()) {
       return fmt::format("Muster agent '{}' has started, but its replica has a problem:\n  {}\n\n", settings.name,
-                         contact.trouble);
+                         contact.status_message);
     }
     return fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server agent" : "");
   }
@@ -323,7 +325,7 @@ std::string headline_of(const config::node_settings& settings, first_contact con
         "  Its database is empty, and it has found no server agent with data. To create a new grid, start all\n"
         "  server agents, and then run `muster bootstrap` once on one of them.\n";
     std::erase_if(contact.failures,
-                  [](const auto& failed) { return node_protocol::says_replica_is_empty(failed.second); });
+                  [](const auto& failed) { return grid::node::protocol::says_replica_is_empty(failed.second); });
   }
   for (const auto& [endpoint, failure] : contact.failures) out += fmt::format("  {}: {}\n", endpoint, failure);
   return out + "  See docs/guide/troubleshooting.md#an-agent-does-not-join.\n\n";
@@ -331,7 +333,7 @@ std::string headline_of(const config::node_settings& settings, first_contact con
 
 }  // namespace
 
-result<agent_plan> plan_agent(const config::agent_command_line& line) {
+result<agent_plan> plan_agent(const agent_command_line& line) {
   agent_plan plan{line.options};
   auto& options = plan.options;
   options.is_server |= options.is_dev;
@@ -384,7 +386,7 @@ result<void> consider_properties(agent_plan& plan, const config::property_map& g
 config::property_map properties_of(const agent_plan& plan, const config::property_map& given) {
   const auto& options = plan.options;
   auto instance = config::value_of(given, "IceGrid.InstanceName");
-  if (instance.empty()) instance = config::default_instance_name;
+  if (instance.empty()) instance = grid::daemon::default_instance_name;
   auto servers = plan.servers;
   const auto self = own_server_address(plan, given);
   if (options.is_server && std::ranges::count(servers, self) == 0) servers.push_back(self);
@@ -401,11 +403,11 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
        options.runs_programs && plan.may_run_programs && !plan.trusts_network() ? "1" : "0"},
       {"Muster.Node.StartsWithoutReplica", "1"},
       {"Muster.Node.Locator.Endpoint",
-       catalog::authority_of(is_on_loopback(options.client) ? options.client : "127.0.0.1", local_locator_port)},
+       grid::catalog::authority_of(is_on_loopback(options.client) ? options.client : "127.0.0.1", local_locator_port)},
       {"Muster.Agent.Address", options.advertise.empty() ? options.bind : options.advertise},
-      {"Muster.Agent.Http.Endpoint", catalog::authority_of(options.client, agent_http_port)},
+      {"Muster.Agent.Http.Endpoint", grid::catalog::authority_of(options.client, agent_http_port)},
       {"Muster.Agent.Http.Anonymous", options.is_insecure && !options.requires_token ? "register" : "none"},
-      {"Muster.Agent.Dns.Endpoint", catalog::authority_of(options.client, agent_dns_port)},
+      {"Muster.Agent.Dns.Endpoint", grid::catalog::authority_of(options.client, agent_dns_port)},
   };
   // With --dev, programs run as the user who started the agent, even root, so that they can read that user's files.
   if (options.is_dev && ::geteuid() == 0) {
@@ -423,9 +425,9 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
     out.insert({
         {"Ice.Plugin.IceSSL", "IceSSL:createIceSSL"},
         {"IceSSL.DefaultDir", options.tls},
-        {"IceSSL.CAs", std::string{os::authority_file}},
-        {"IceSSL.CertFile", std::string{os::certificate_file}},
-        {"IceSSL.KeyFile", std::string{os::key_file}},
+        {"IceSSL.CAs", std::string{grid::daemon::authority_file}},
+        {"IceSSL.CertFile", std::string{grid::daemon::certificate_file}},
+        {"IceSSL.KeyFile", std::string{grid::daemon::key_file}},
         {"IceSSL.VerifyPeer", "1"},
         {"IceGrid.Node.Endpoints", "ssl"},
         {"Muster.Tls.RequireRoles", "1"},
@@ -435,7 +437,8 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   return out;
 }
 
-std::string greeting_of(const agent_plan& plan, const config::node_settings& settings, const first_contact& contact) {
+std::string greeting_of(const agent_plan& plan, const grid::daemon::node_settings& settings,
+                        const first_contact& contact) {
   const auto& agent = *settings.agent;
   const auto& dns = agent.services.dns;
   const auto listens_everywhere = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
@@ -445,9 +448,9 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   const auto add = [&](std::string_view label, const std::string& text) {
     out += fmt::format("  {:<9}{}\n", label, text);
   };
-  add("HTTP", catalog::authority_of(agent.http.host, agent.http.port));
+  add("HTTP", grid::catalog::authority_of(agent.http.host, agent.http.port));
   add("Console", url + "/ui/");
-  if (!dns.host.empty()) add("DNS", catalog::authority_of(dns.host, dns.port));
+  if (!dns.host.empty()) add("DNS", grid::catalog::authority_of(dns.host, dns.port));
   add("Locator", settings.locator.default_locator);
   if (!contact.local_locator.empty()) add("For Ice", "Ice.Default.Locator=" + contact.local_locator);
   add("Data", plan.options.data + (plan.options.is_dev ? ", until the agent stops" : ""));

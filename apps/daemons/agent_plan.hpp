@@ -21,7 +21,7 @@ struct agent_plan {
     friend bool operator==(const server_address&, const server_address&) = default;
   };
 
-  config::agent_options options{};        ///< `name`, `bind` and `client` are set, and paths are absolute
+  agent_options options{};                ///< `name`, `bind` and `client` are set, and paths are absolute
   std::vector<server_address> servers{};  ///< from --join
   bool is_beyond_loopback{false};
   bool may_run_programs{true};   ///< false if the certificate forbids programs
@@ -36,7 +36,7 @@ struct agent_plan {
 /// Checks the options and fills in their defaults. It reads the certificate and this machine's addresses, but changes
 /// nothing. With --dev, the caller must set the data directory. Fails if the options are invalid or unsafe. The error
 /// is `unavailable` if a --join host cannot be resolved or has no route.
-[[nodiscard]] result<agent_plan> plan_agent(const config::agent_command_line& line);
+[[nodiscard]] result<agent_plan> plan_agent(const agent_command_line& line);
 
 /// Fails with `unavailable` while the machine lacks an address at which the agent is to listen.
 [[nodiscard]] result<void> check_addresses(const agent_plan& plan);
@@ -52,7 +52,7 @@ struct agent_plan {
 [[nodiscard]] config::property_map properties_of(const agent_plan& plan, const config::property_map& given);
 
 /// Returns the agent's startup banner: whether it has joined, where it listens, whom it trusts, and what to try next.
-[[nodiscard]] std::string greeting_of(const agent_plan& plan, const config::node_settings& settings,
+[[nodiscard]] std::string greeting_of(const agent_plan& plan, const grid::daemon::node_settings& settings,
                                       const first_contact& contact);
 
 }  // namespace muster::apps

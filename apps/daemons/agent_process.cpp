@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::chrono::seconds open_request_wait_max{3};
 
-agent_runtime::agent_driver::options driver_options_of(const config::node_settings& node) {
+grid::agent::agent_driver::options driver_options_of(const grid::daemon::node_settings& node) {
   return {node.name,
           node.registry.has_value(),
           *node.agent,
@@ -23,20 +23,20 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
           node.programs.default_user};
 }
 
-agent_runtime::agent_front_end::replica_front_end front_end_of(registry_process* collocated) {
+grid::agent::agent_front_end::replica_front_end front_end_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
-  return {std::bind_front(&front_end::http_front_end::take_screened, &collocated->http_front_end()),
+  return {std::bind_front(&grid::front_end::http_front_end::take_screened, &collocated->http_front_end()),
           std::bind_front(&registry_process::has_lost_database, collocated),
           std::bind_front(&registry_process::knows_services, collocated),
           std::bind_front(&registry_process::is_empty, collocated),
-          std::bind_front(&front_end::http_front_end::is_from_root, &collocated->http_front_end()),
+          std::bind_front(&grid::front_end::http_front_end::is_from_root, &collocated->http_front_end()),
           collocated->http_front_end().first_token_file()};
 }
 
 }  // namespace
 
-agent_process::agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node,
-                             event_log& log)
+agent_process::agent_process(const grid::daemon::node_settings& settings, registry_process* collocated,
+                             node_driver& node, event_log& log)
     : name_{settings.name},
       directory_{settings.data_directory},
       settings_{*settings.agent},
@@ -56,7 +56,7 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
                  front_end_of(collocated),
                  std::bind_front(&agent_process::metrics_page, this),
                  std::bind_front(&node_driver::own_problems, &node)},
-      resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
+      resolver_{settings_.services, grid::agent::dns_backend_of(driver_)} {}
 
 agent_process::~agent_process() {
   if (https_files_) https_files_->stop();
@@ -67,10 +67,10 @@ agent_process::~agent_process() {
 }
 
 result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
-                                 std::function<void()> on_address_lost, os::passed_sockets inherited) {
+                                 std::function<void()> on_address_lost, grid::daemon::passed_sockets inherited) {
   inherited_ = std::move(inherited);
   if (auto opened = driver_.open(); !opened) return opened;
-  machine_.emplace(agent_runtime::machine_watch::subjects{settings_.address, directory_, std::move(on_address_lost)},
+  machine_.emplace(grid::agent::machine_watch::subjects{settings_.address, directory_, std::move(on_address_lost)},
                    driver_, log_);
   auto http = start_http(settings_.http, /*certificate=*/nullptr);
   if (!http) return fail(http.error().code, "Muster.Agent.Http.Endpoint: {}", http.error().message);
@@ -79,7 +79,7 @@ result<void> agent_process::open(const config::property_map& properties, const I
     return fail(started.error().code, "Muster.Agent.Https.Endpoint: {}", started.error().message);
   }
   if (const auto& wanted = settings_.services.dns; !wanted.host.empty()) {
-    auto dns = resolver_.listen(wanted, os::full_port_log{"Muster.Agent.Dns.Endpoint", &log_}, &inherited_);
+    auto dns = resolver_.listen(wanted, grid::daemon::full_port_log{"Muster.Agent.Dns.Endpoint", &log_}, &inherited_);
     if (!dns) return fail(dns.error().code, "Muster.Agent.Dns.Endpoint: {}", dns.error().message);
     dns_ = *std::move(dns);
   }
@@ -94,9 +94,9 @@ void agent_process::read_definitions() {
   });
 }
 
-os::passed_sockets agent_process::hand_over() {
+grid::daemon::passed_sockets agent_process::hand_over() {
   const auto deadline = [] { return std::chrono::steady_clock::now() + open_request_wait_max; };
-  os::passed_sockets sockets;
+  grid::daemon::passed_sockets sockets;
   http_->begin_hand_over();
   if (https_) https_->begin_hand_over();
   front_end_.stop_blocking();
@@ -108,8 +108,8 @@ os::passed_sockets agent_process::hand_over() {
   return sockets;
 }
 
-result<std::unique_ptr<os::http_server>> agent_process::start_http(const config::http_settings& wanted,
-                                                                   ssl_ctx_st* certificate) {
+result<std::unique_ptr<grid::daemon::http_server>> agent_process::start_http(const grid::daemon::http_settings& wanted,
+                                                                             ssl_ctx_st* certificate) {
   auto pages = collocated_ != nullptr ? collocated_->pages() : console_pages();
   pages.erase("/metrics");  // the front end serves this page, after checking the caller's right
   pages.try_emplace("/health", [this] { return health(); });
@@ -119,14 +119,14 @@ result<std::unique_ptr<os::http_server>> agent_process::start_http(const config:
     return answer;
   });
   const auto* property = wanted.uses_tls ? "Muster.Agent.Https.Endpoint" : "Muster.Agent.Http.Endpoint";
-  return os::http_server::start({.host = wanted.host,
-                                 .port = wanted.port,
-                                 .certificate = certificate,
-                                 .inherited = &inherited_,
-                                 .log = os::full_port_log{property, &log_}},
-                                std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) {
-                                  front_end_.take(exchange, uses_tls);
-                                });
+  return grid::daemon::http_server::start({.host = wanted.host,
+                                           .port = wanted.port,
+                                           .certificate = certificate,
+                                           .inherited = &inherited_,
+                                           .log = grid::daemon::full_port_log{property, &log_}},
+                                          std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) {
+                                            front_end_.take(exchange, uses_tls);
+                                          });
 }
 
 result<void> agent_process::start_https(const config::property_map& properties,
@@ -144,12 +144,12 @@ result<void> agent_process::start_https(const config::property_map& properties,
   });
 }
 
-os::http_response agent_process::metrics_page() const {
+grid::daemon::http_response agent_process::metrics_page() const {
   const auto of_replica = collocated_ != nullptr ? collocated_->metrics_text() : "";
-  return {200, std::string{metrics::prometheus_content_type}, of_replica + machine_->metrics_text()};
+  return {200, std::string{grid::daemon::metrics::prometheus_content_type}, of_replica + machine_->metrics_text()};
 }
 
-os::http_response agent_process::health() const {
+grid::daemon::http_response agent_process::health() const {
   const boost::json::object out{{"node", name_}, {"stale", !driver_.current()->has_source}};
   return {200, "application/json", serialize_json(out) + '\n'};
 }

@@ -19,7 +19,8 @@ class agent_process {
  public:
   /// `settings.agent` must be set. `collocated` is the opened replica in this process, or null. `collocated` and `node`
   /// must outlive this object.
-  agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node, event_log& log);
+  agent_process(const grid::daemon::node_settings& settings, registry_process* collocated, node_driver& node,
+                event_log& log);
   agent_process(const agent_process&) = delete;
   agent_process& operator=(const agent_process&) = delete;
   ~agent_process();
@@ -27,37 +28,37 @@ class agent_process {
   /// Loads the agent's state and opens its ports. The node must already have locked its directory. `on_address_lost` is
   /// called every few seconds while the machine has lost the agent's address (see `machine_watch`).
   [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
-                                  std::function<void()> on_address_lost, os::passed_sockets inherited);
+                                  std::function<void()> on_address_lost, grid::daemon::passed_sockets inherited);
   /// Reads the directory of service definitions again, and logs the outcome. Any thread may call it after `open`.
   void read_definitions();
   /// Prepares a reload: answers the open requests, and returns the sockets for the next process. Call it while the node
   /// still has its sessions with the replicas.
-  [[nodiscard]] os::passed_sockets hand_over();
+  [[nodiscard]] grid::daemon::passed_sockets hand_over();
 
-  [[nodiscard]] agent_runtime::agent_driver& driver() noexcept { return driver_; }
+  [[nodiscard]] grid::agent::agent_driver& driver() noexcept { return driver_; }
 
  private:
-  [[nodiscard]] result<std::unique_ptr<os::http_server>> start_http(const config::http_settings& wanted,
-                                                                    ssl_ctx_st* certificate);
+  [[nodiscard]] result<std::unique_ptr<grid::daemon::http_server>> start_http(const grid::daemon::http_settings& wanted,
+                                                                              ssl_ctx_st* certificate);
   [[nodiscard]] result<void> start_https(const config::property_map& properties,
                                          const Ice::CommunicatorPtr& communicator);
-  [[nodiscard]] os::http_response health() const;
-  [[nodiscard]] os::http_response metrics_page() const;
+  [[nodiscard]] grid::daemon::http_response health() const;
+  [[nodiscard]] grid::daemon::http_response metrics_page() const;
 
   const std::string name_;
   const std::filesystem::path directory_;
-  const config::agent_settings& settings_;
+  const grid::daemon::agent_settings& settings_;
   registry_process* const collocated_;
   event_log& log_;
-  os::passed_sockets inherited_;  ///< the previous process's sockets; set only during `open`
-  agent_runtime::agent_driver driver_;
-  std::optional<agent_runtime::machine_watch> machine_;
-  agent_runtime::agent_front_end front_end_;
-  dns::dns_front_end resolver_;
-  std::unique_ptr<os::http_server> http_;
-  std::unique_ptr<os::http_server> https_;
+  grid::daemon::passed_sockets inherited_;  ///< the previous process's sockets; set only during `open`
+  grid::agent::agent_driver driver_;
+  std::optional<grid::agent::machine_watch> machine_;
+  grid::agent::agent_front_end front_end_;
+  grid::front_end::dns::dns_front_end resolver_;
+  std::unique_ptr<grid::daemon::http_server> http_;
+  std::unique_ptr<grid::daemon::http_server> https_;
   std::optional<net::tls_files> https_files_;  ///< renews the certificate of `https_`
-  std::unique_ptr<os::dns_server> dns_;
+  std::unique_ptr<grid::front_end::dns::dns_server> dns_;
 };
 
 }  // namespace muster::apps

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 #include "muster/config/property_map.hpp"
-#include "muster/grid/services/gateway.hpp"
+#include "muster/grid/services/cluster_bridge.hpp"
 
 namespace muster::apps {
 
@@ -18,8 +18,9 @@ class cluster_front_end {
 
   explicit cluster_front_end(const actor_system_options& options) : system_{"muster", options} {}
 
-  [[nodiscard]] gateway::view_sink start_gateway(gateway::state_sink publish, gateway::wake_sink wake) {
-    return gateway::start(system_, node_, *keys_, std::move(publish), std::move(wake));
+  [[nodiscard]] grid::services::cluster_bridge::view_sink start_cluster_bridge(
+      grid::services::cluster_bridge::state_sink publish, grid::services::cluster_bridge::wake_sink wake) {
+    return grid::services::cluster_bridge::start(system_, node_, *keys_, std::move(publish), std::move(wake));
   }
 
  private:

@@ -6,6 +6,6 @@ namespace muster::apps {
 
 /// Returns the routes that serve the web console's static files under /ui/. They hold no data of the grid, so they need
 /// no login.
-[[nodiscard]] os::http_routes console_pages();
+[[nodiscard]] grid::daemon::http_routes console_pages();
 
 }  // namespace muster::apps

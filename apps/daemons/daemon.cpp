@@ -32,9 +32,9 @@ constexpr std::string_view trial_passed = "the configuration is valid for ";
 
 /// Checks the installed binary before a reload. Fails if that binary would not start, or could not read the stored
 /// data.
-result<void> examine_successor(const daemon_description& description, const os::own_program& program,
+result<void> examine_successor(const daemon_description& description, const grid::daemon::own_program& program,
                                lifetime& running) {
-  using question = os::own_program::question;
+  using question = grid::daemon::own_program::question;
   if (!description.check_configuration) {
     return fail(errc::unsupported, "only a node or an agent can be reloaded; restart this registry instead");
   }
@@ -69,7 +69,8 @@ result<void> examine_successor(const daemon_description& description, const os::
 std::string service_status(const daemon_description& description, bool is_ready, std::string_view reload_outcome) {
   auto serves = fmt::format("{} {} {}", description.kind, description.name, is_ready ? "serves" : "is starting");
   if (reload_outcome.empty()) return serves;
-  return fmt::format("{}; at {} the reload {}", serves, api::to_time_text(os::wall_clock_ms()), reload_outcome);
+  return fmt::format("{}; at {} the reload {}", serves, grid::front_end::api::to_time_text(os::wall_clock_ms()),
+                     reload_outcome);
 }
 
 int run_trial(const daemon_description& description) {
@@ -82,7 +83,7 @@ int run_trial(const daemon_description& description) {
   // standard error through Ice.StdErr.
   const os::file_descriptor to_parent{::dup(STDOUT_FILENO)};
   const auto outcome = description.check_configuration()
-                           .and_then([&] { return os::log::open(description.log); })
+                           .and_then([&] { return grid::daemon::log::open(description.log); })
                            .and_then([&](const auto&) { return description.make(no_log, process_lifetime)->check(); });
   for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) ::dup2(to_parent.get(), stream);
   if (!outcome) {
@@ -113,17 +114,17 @@ void report_ices_missing_thread() {
 
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
 // standard error. `link` connects a forked daemon to its waiting parent process, and is null in the foreground.
-int serve(const daemon_description& description, const os::own_program& program, event_log& log, os::daemon_link* link,
-          os::passed_sockets inherited) {
+int serve(const daemon_description& description, const grid::daemon::own_program& program, event_log& log,
+          grid::daemon::daemon_link* link, grid::daemon::passed_sockets inherited) {
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;
-  const bool survives_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
+  const bool survives_hangup = grid::daemon::value_reader{loaded.properties}.boolean("Ice.Nohup");
   std::atomic<bool> is_ready{false};
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
   // Exit at once if the start lacks a thread. As after a crash, the next process adopts the running programs.
   os::on_thread_refused = [&](const error& cause) {
-    if (description.log.target != config::log_target::standard_error) {
+    if (description.log.target != grid::daemon::log_target::standard_error) {
       log.write(event{severity::error, "start_failed"}.with("message", cause.message));
     }
     std::_Exit(fail_start(description.program, cause));
@@ -135,7 +136,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (!fit) {
       log.write(event{severity::error, "reload_refused"}.with("message", fit.error().message));
       process_lifetime.refuse_reload(fit.error().message);
-      return os::notify_status(service_status(description, is_ready, "was refused: " + fit.error().message));
+      return grid::daemon::notify_status(service_status(description, is_ready, "was refused: " + fit.error().message));
     }
     if (signal == SIGINT && wants_stop) process_lifetime.set_is_interrupted_again();
     (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
@@ -149,7 +150,7 @@ int serve(const daemon_description& description, const os::own_program& program,
   auto opened = process->open([&] {
     process_log.write(event{severity::info, "serving"}.with(description.kind, description.name));
     is_ready = true;
-    os::notify_ready(service_status(description, is_ready, program.is_successor() ? "succeeded" : ""));
+    grid::daemon::notify_ready(service_status(description, is_ready, program.is_successor() ? "succeeded" : ""));
     if (link != nullptr) link->ready();
   });
   if (opened && link != nullptr) opened = link->write_pid();
@@ -173,12 +174,12 @@ int serve(const daemon_description& description, const os::own_program& program,
     log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
     reason = program.replace(process->hand_over()).message;
   }
-  os::notify_stopping();
+  grid::daemon::notify_stopping();
   if (!reason.empty()) {
     // The reason for a failure must appear exactly once on standard error.
     // - If the log goes elsewhere, write both a log line and a plain message.
     // - If the log goes to standard error, write only one: the plain message if the start failed, else the log line.
-    const bool logs_to_standard_error = description.log.target == config::log_target::standard_error;
+    const bool logs_to_standard_error = description.log.target == grid::daemon::log_target::standard_error;
     const bool writes_to_log = opened || !logs_to_standard_error;
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
     if (!writes_to_log || !logs_to_standard_error) print_error(description.program, reason);
@@ -193,57 +194,57 @@ int serve(const daemon_description& description, const os::own_program& program,
 }  // namespace
 
 void lifetime::end(std::string reason) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!end_reason_) end_reason_ = std::move(reason);
   changed_.notify_all();
 }
 
 void lifetime::reach(milestone& awaited) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!std::exchange(awaited.is_reached, true)) changed_.notify_all();
 }
 
 void lifetime::on_hangup(std::function<void()> handler) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   on_hangup_ = std::move(handler);
   if (on_hangup_ && std::exchange(has_missed_hangup_, false)) on_hangup_();
 }
 
 void lifetime::hang_up() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   has_missed_hangup_ = !on_hangup_;
   if (on_hangup_) on_hangup_();
 }
 
-void lifetime::on_certificate_question(std::function<os::own_program::running_certificate()> describe) {
-  const std::lock_guard lock{mutex_};
+void lifetime::on_certificate_question(std::function<grid::daemon::own_program::running_certificate()> describe) {
+  const mutex_guard lock{mutex_};
   describe_certificate_ = std::move(describe);
 }
 
-os::own_program::running_certificate lifetime::certificate() {
-  const std::lock_guard lock{mutex_};
-  return describe_certificate_ ? describe_certificate_() : os::own_program::running_certificate{};
+grid::daemon::own_program::running_certificate lifetime::certificate() {
+  const mutex_guard lock{mutex_};
+  return describe_certificate_ ? describe_certificate_() : grid::daemon::own_program::running_certificate{};
 }
 
 void lifetime::on_reload_refused(std::function<void(std::string)> handler) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   on_reload_refused_ = std::move(handler);
 }
 
 void lifetime::refuse_reload(const std::string& reason) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (on_reload_refused_) on_reload_refused_(reason);
 }
 
 std::string lifetime::wait() {
-  std::unique_lock lock{mutex_};
-  changed_.wait(lock, [this] { return end_reason_.has_value(); });
+  mutex_lock lock{mutex_};
+  while (!end_reason_) changed_.wait(lock);
   return *end_reason_;
 }
 
 bool lifetime::wait(const milestone& awaited, std::optional<std::chrono::milliseconds> timeout) {
-  std::unique_lock lock{mutex_};
-  const auto should_wake = [&] { return awaited.is_reached || end_reason_; };
+  mutex_lock lock{mutex_};
+  const auto should_wake = [&] MUSTER_REQUIRES(mutex_) { return awaited.is_reached || end_reason_; };
   if (timeout) {
     changed_.wait_for(lock, *timeout, should_wake);
   } else {
@@ -253,8 +254,8 @@ bool lifetime::wait(const milestone& awaited, std::optional<std::chrono::millise
 }
 
 bool lifetime::ends_within(std::chrono::milliseconds timeout) {
-  std::unique_lock lock{mutex_};
-  return changed_.wait_for(lock, timeout, [this] { return end_reason_.has_value(); });
+  mutex_lock lock{mutex_};
+  return changed_.wait_for(lock, timeout, [this] MUSTER_REQUIRES(mutex_) { return end_reason_.has_value(); });
 }
 
 int run_daemon(const daemon_description& description) {
@@ -265,25 +266,25 @@ int run_daemon(const daemon_description& description) {
   // the calling thread.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR2});
-  if (os::own_program::is_on_trial() && description.check_configuration) return run_trial(description);
-  const os::own_program program;
-  auto inherited = program.is_successor() ? os::passed_sockets::find() : os::passed_sockets{};
-  std::optional<os::daemon_link> link;
+  if (grid::daemon::own_program::is_on_trial() && description.check_configuration) return run_trial(description);
+  const grid::daemon::own_program program;
+  auto inherited = program.is_successor() ? grid::daemon::passed_sockets::find() : grid::daemon::passed_sockets{};
+  std::optional<grid::daemon::daemon_link> link;
   if (const auto& background = description.background; background.is_enabled) {
     os::await_lookups();
-    auto forked = os::daemonise({.program = std::string{description.program},
-                                 .pid_file = background.pid_file,
-                                 .keeps_file_descriptors = background.keeps_file_descriptors,
-                                 .keeps_directory = background.keeps_directory,
-                                 .redirects_output = !description.log.output_file.empty(),
-                                 .redirects_error = !description.log.error_file.empty(),
-                                 .is_daemon_already = program.is_successor()});
+    auto forked = grid::daemon::daemonise({.program = std::string{description.program},
+                                           .pid_file = background.pid_file,
+                                           .keeps_file_descriptors = background.keeps_file_descriptors,
+                                           .keeps_directory = background.keeps_directory,
+                                           .redirects_output = !description.log.output_file.empty(),
+                                           .redirects_error = !description.log.error_file.empty(),
+                                           .is_daemon_already = program.is_successor()});
     if (!forked) return fail_start(description.program, forked.error());
     link.emplace(std::move(*forked));
   }
   const std::string& error_file = description.log.error_file;
-  const auto redirected = os::redirect_standard_streams(description.log.output_file, error_file);
-  const auto log = redirected.and_then([&] { return os::log::open(description.log); });
+  const auto redirected = grid::daemon::redirect_standard_streams(description.log.output_file, error_file);
+  const auto log = redirected.and_then([&] { return grid::daemon::log::open(description.log); });
   if (!log) print_error(description.program, description.loaded_configuration.explain(log.error().message));
   const int status = log ? serve(description, program, **log, link ? &*link : nullptr, std::move(inherited)) : 1;
   // Tell the waiting parent that the start failed. The reason is already on standard error, so only name the file if

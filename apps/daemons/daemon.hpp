@@ -5,7 +5,6 @@
 #include <condition_variable>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +14,7 @@
 #include "apps/daemons/network_checks.hpp"
 #include "apps/daemons/registry_command_line.hpp"
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
@@ -40,8 +40,8 @@ class lifetime {
   void on_reload_refused(std::function<void(std::string)> handler);
   void refuse_reload(const std::string& reason);
   /// `describe` is called before each reload, and must not block.
-  void on_certificate_question(std::function<os::own_program::running_certificate()> describe);
-  [[nodiscard]] os::own_program::running_certificate certificate();
+  void on_certificate_question(std::function<grid::daemon::own_program::running_certificate()> describe);
+  [[nodiscard]] grid::daemon::own_program::running_certificate certificate();
   /// Whether SIGINT has arrived after an earlier signal to stop.
   void set_is_interrupted_again() noexcept { is_interrupted_again_ = true; }
   [[nodiscard]] bool is_interrupted_again() const noexcept { return is_interrupted_again_; }
@@ -54,13 +54,13 @@ class lifetime {
   [[nodiscard]] bool ends_within(std::chrono::milliseconds timeout);
 
  private:
-  std::mutex mutex_;
+  checked_mutex mutex_;
   std::condition_variable changed_;
-  std::optional<std::string> end_reason_;
-  std::function<void()> on_hangup_;
-  std::function<void(std::string)> on_reload_refused_;
-  bool has_missed_hangup_{false};
-  std::function<os::own_program::running_certificate()> describe_certificate_;
+  std::optional<std::string> end_reason_ MUSTER_GUARDED_BY(mutex_);
+  std::function<void()> on_hangup_ MUSTER_GUARDED_BY(mutex_);
+  std::function<void(std::string)> on_reload_refused_ MUSTER_GUARDED_BY(mutex_);
+  bool has_missed_hangup_ MUSTER_GUARDED_BY(mutex_){false};
+  std::function<grid::daemon::own_program::running_certificate()> describe_certificate_ MUSTER_GUARDED_BY(mutex_);
   std::atomic<bool> is_interrupted_again_{false};
 };
 
@@ -77,7 +77,7 @@ class daemon_process {
   /// while the running daemon still holds the data and the ports.
   [[nodiscard]] virtual result<void> check() = 0;
   /// Takes over the previous process's sockets after a reload. Call it before `open`.
-  virtual void inherit(os::passed_sockets&& /*sockets*/) {}
+  virtual void inherit(grid::daemon::passed_sockets&& /*sockets*/) {}
   /// Checks the files and other resources that the settings name, and locks the data directory. If it fails, do not
   /// call `start`. `on_ready` is called, on any thread, when the process begins to serve.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
@@ -85,7 +85,7 @@ class daemon_process {
   virtual void start() = 0;
   /// Shuts down for a reload or after a failure, but leaves a node's servers running. Returns the sockets for the next
   /// process.
-  [[nodiscard]] virtual os::passed_sockets hand_over() { return {}; }
+  [[nodiscard]] virtual grid::daemon::passed_sockets hand_over() { return {}; }
   /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
 };
@@ -94,8 +94,8 @@ struct daemon_description {
   std::string_view program;  ///< the command as the user typed it
   std::string_view kind;     ///< the kind of daemon, as a string literal: "replica", "node" or "agent"
   std::string name;
-  config::daemon_request background;  ///< --daemon and related options
-  config::log_settings log;
+  daemon_request background;  ///< --daemon and related options
+  grid::daemon::log_settings log;
   configuration loaded_configuration;
   std::vector<std::string> warnings;  ///< warnings about the settings, which are logged at startup
   std::vector<configured_host> hosts;

@@ -12,7 +12,7 @@ namespace {
 bool has_tls_adapter(const config::property_map& properties, std::string_view prefix) {
   return std::ranges::any_of(properties, [&](const auto& property) {
     return property.first.starts_with(prefix) && property.first.ends_with(".Endpoints") &&
-           std::ranges::any_of(config::resolved_endpoints(properties, property.second),
+           std::ranges::any_of(grid::daemon::resolved_endpoints(properties, property.second),
                                &config::endpoint_text::is_encrypted);
   });
 }
@@ -37,14 +37,14 @@ bool ice_uses_tls(const config::property_map& properties) {
   return has_tls_adapter(properties, /*prefix=*/"") || has_tls_locator(properties);
 }
 
-net::certificate_needs certificate_needs_of(const config::registry_settings& settings,
+net::certificate_needs certificate_needs_of(const grid::daemon::registry_settings& settings,
                                             const config::property_map& properties) {
   auto needs = needs_of_any_daemon(properties);
   needs.as_server |= has_tls_adapter(properties, "IceGrid.Registry.") || (settings.http && settings.http->uses_tls);
   return needs;
 }
 
-net::certificate_needs certificate_needs_of(const config::node_settings& settings,
+net::certificate_needs certificate_needs_of(const grid::daemon::node_settings& settings,
                                             const config::property_map& properties) {
   // `IceGrid.Node.Endpoints` needs no server certificate, because a node does not listen there. The replicas use the
   // connections that the node opens.
@@ -54,10 +54,10 @@ net::certificate_needs certificate_needs_of(const config::node_settings& setting
   return needs;
 }
 
-node_protocol::certificate_warning to_warning(const cluster::certificate_status& status) {
+grid::node::protocol::certificate_warning to_warning(const cluster::certificate_status& status) {
   using enum cluster::certificate_status::verdict;
   if (status.found == valid) return {};
-  using fault = node_protocol::certificate_fault;
+  using fault = grid::node::protocol::certificate_fault;
   const auto if_not_expiring = status.found == lapsed ? fault::lapsed : fault::unusable;
   return {
       status.found == expiring ? fault::expiring : if_not_expiring,

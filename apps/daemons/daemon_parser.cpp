@@ -2,7 +2,7 @@
 
 #include "apps/common/program_arguments.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 result<void> check_daemon_options(const daemon_request& daemon) {
@@ -80,4 +80,4 @@ result<void> parse_daemon_arguments(verb_parser& verb, registry_command_line& li
   return check_daemon_options(line.daemon);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

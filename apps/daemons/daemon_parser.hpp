@@ -7,7 +7,7 @@
 #include "apps/tree/verb_parser.hpp"
 
 /// The options that a registry, a node and an agent have in common.
-namespace muster::config {
+namespace muster::apps {
 
 inline constexpr const char* daemon_exit_status =
     "0 stopped on request; 1 an option or a property is invalid, or the start failed. One line on standard error says "
@@ -21,4 +21,4 @@ void add_daemon_options(verb_parser& verb, registry_command_line& line, const st
 [[nodiscard]] result<void> parse_daemon_arguments(verb_parser& verb, registry_command_line& line,
                                                   std::span<const std::string> arguments);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -21,7 +21,7 @@ struct table_reader : record_reader<table_reader> {
 
 void listen_at_last_address(config::property_map& properties, const std::string& adapter) {
   const auto text = config::value_of(properties, adapter + ".Endpoints");
-  const auto endpoints = config::resolved_endpoints(properties, text);
+  const auto endpoints = grid::daemon::resolved_endpoints(properties, text);
   const auto name = endpoints.size() == 1 ? endpoints.front().host.value_or("") : "";
   if (!os::is_network_name(name)) return;
   const auto found = os::resolve_host(name);
@@ -35,7 +35,7 @@ void listen_at_last_address(config::property_map& properties, const std::string&
 }  // namespace
 
 void restore_host_names(const std::filesystem::path& directory) {
-  const auto file = os::state_file{directory / host_names_file}.read();
+  const auto file = grid::node::processes::state_file{directory / host_names_file}.read();
   if (!file) return;
   table_reader in{file->content};
   os::host_table stored;
@@ -45,7 +45,7 @@ void restore_host_names(const std::filesystem::path& directory) {
 
 void store_host_names(const std::filesystem::path& directory) {
   std::error_code ignored;
-  const os::state_file file{std::filesystem::absolute(directory / host_names_file, ignored)};
+  const grid::node::processes::state_file file{std::filesystem::absolute(directory / host_names_file, ignored)};
   os::keep_last_addresses([file](const os::host_table& names) {
     if (names.empty()) return file.remove();
     table_writer out;

@@ -27,24 +27,27 @@ class inspector {
   /// reads in progress.
   void close();
 
-  void inspect_this_process(const node_protocol::inspection& request, const node_protocol::inspection_done& done);
+  void report_log_changes(std::function<void(std::string)> on_change) { files_.report_changes(std::move(on_change)); }
+  void inspect_this_process(const grid::node::protocol::inspection& request,
+                            const grid::node::protocol::inspection_done& done);
   /// Inspects `job.server`, or this process if the job names no server. A server's files are read as the server's user.
-  void perform(const grid_node::inspection_job& job, const os::server_accounts& accounts,
-               const node_protocol::inspection_done& done);
-  void read_error_output(const grid_node::read_error_output& call, const os::server_accounts& accounts,
-                         const node_protocol::inspection_done& done) {
+  void perform(const grid::node::inspection_job& job, const grid::node::processes::server_accounts& accounts,
+               const grid::node::protocol::inspection_done& done);
+  void read_error_output(const grid::node::read_error_output& call,
+                         const grid::node::processes::server_accounts& accounts,
+                         const grid::node::protocol::inspection_done& done) {
     files_.read_error_output(*call.plan, accounts, call.not_before, done);
   }
 
  private:
-  ice::facet_log log_;
+  grid::ice::facet_log log_;
   Ice::CommunicatorPtr communicator_;
   std::function<void()> on_shutdown_;
   std::shared_ptr<Ice::ObjectPrx> own_facets_;
   /// The values of Ice.StdOut and Ice.StdErr when `open` ran. They are not read again, so that a change through the
   /// facet `Properties` cannot give access to other files.
-  os::file_reader::streams own_streams_;
-  os::file_reader files_;
+  grid::node::processes::file_reader::streams own_streams_;
+  grid::node::processes::file_reader files_;
 };
 
 }  // namespace muster::apps

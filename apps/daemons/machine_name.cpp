@@ -28,16 +28,16 @@ bytes machine_name_record(const std::filesystem::path& node_data, const std::str
 }  // namespace
 
 remembered_name recall_machine_name(const std::filesystem::path& node_data, const std::filesystem::path& database) {
-  if (const auto file = os::state_file{node_data / "muster/name"}.read()) {
+  if (const auto file = grid::node::processes::state_file{node_data / "muster/name"}.read()) {
     const std::string name{byte_reader{file->content}.string()};
     return {name, /*is_copy=*/file->content != machine_name_record(node_data, name)};
   }
   // A database without a node beside it may be a backup of any replica.
   std::error_code ignored;
   if (database.empty() || !std::filesystem::exists(node_data / "muster/grid", ignored)) return {};
-  const auto reader = os::database_reader::open(database);
-  const auto state = reader ? reader->find_meta(os::database_format::state_key) : std::nullopt;
-  const auto meta = replication::decode_meta(state.value_or(byte_view{}));
+  const auto reader = grid::replication::database_reader::open(database);
+  const auto state = reader ? reader->find_meta(grid::replication::database_format::state_key) : std::nullopt;
+  const auto meta = grid::replication::decode_meta(state.value_or(byte_view{}));
   return meta && meta->appointed ? remembered_name{meta->appointed->name, reader->is_copy()} : remembered_name{};
 }
 
@@ -62,7 +62,7 @@ result<chosen_name> choose_machine_name(const std::string& own, bool is_explicit
 }
 
 void store_machine_name(const std::filesystem::path& node_data, const std::string& name) {
-  const os::state_file file{node_data / "muster/name"};
+  const grid::node::processes::state_file file{node_data / "muster/name"};
   const auto record = machine_name_record(node_data, name);
   // Ignore a failure, because a full or failing disk is reported elsewhere, and must not stop the programs.
   if (const auto stored = file.read(); !stored || stored->content != record) std::ignore = file.save(record);

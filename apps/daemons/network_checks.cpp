@@ -56,7 +56,8 @@ std::vector<configured_host> own_hosts_of(const config::property_map& properties
     if (!net::is_wildcard(host)) out.push_back({property, host, needs});
   };
   const auto add_endpoints = [&](const std::string& property, host_need needs) {
-    for (const auto& one : config::resolved_endpoints(properties, net::expand_host_and_port(value(property), "tcp"))) {
+    for (const auto& one :
+         grid::daemon::resolved_endpoints(properties, net::expand_host_and_port(value(property), "tcp"))) {
       add(property, one.host.value_or(""), needs);
     }
   };
@@ -105,7 +106,7 @@ result<void> await_network(std::string_view program, const std::function<result<
   constexpr std::chrono::minutes wait_max{2};
   const auto must_wait = [](const result<void>& found) { return !found && found.error().code == errc::unavailable; };
   auto outcome = check();
-  if (!must_wait(outcome) || os::own_program::has_predecessor()) return outcome;
+  if (!must_wait(outcome) || grid::daemon::own_program::has_predecessor()) return outcome;
   // Handle SIGINT and SIGTERM on a separate thread that exits the process. A DNS lookup cannot be interrupted, and the
   // first process of a container has no default action for these signals.
   os::block_signals({SIGINT, SIGTERM});
@@ -115,7 +116,7 @@ result<void> await_network(std::string_view program, const std::function<result<
     if (cause != outcome.error().message) {
       cause = outcome.error().message;
       print_error(program, fmt::format("{}; waiting up to {} minutes for the network", cause, wait_max.count()));
-      os::notify_waiting(cause, /*counts_as_started=*/false);
+      grid::daemon::notify_waiting(cause, /*counts_as_started=*/false);
     }
     std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because DNS can only be polled
   }

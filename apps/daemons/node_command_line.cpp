@@ -4,7 +4,7 @@
 
 #include "apps/daemons/daemon_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr const char* node_description =
@@ -111,4 +111,4 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
 
 std::string node_help(std::string_view program) { return help_of(program, declare_node); }
 
-}  // namespace muster::config
+}  // namespace muster::apps

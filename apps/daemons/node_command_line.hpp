@@ -10,7 +10,7 @@
 #include "apps/daemons/registry_command_line.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -38,4 +38,4 @@ struct node_command_line : registry_command_line {
 /// Declares `muster node`. Its options store their values in `line`.
 void declare_node(verb_parser& verb, node_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using ::testing::ElementsAre;
@@ -35,7 +35,7 @@ TEST(node_command_line, takes_the_options_of_a_daemon_and_of_a_registry) {
       node_line({"--daemon", "--pidfile", "p", "--noclose", "--nochdir", "--readonly", "--initdb-from-replica", "R"})
           .value();
   EXPECT_EQ(line.daemon.pid_file, "p");
-  EXPECT_TRUE(line.start == (start_options{.read_only = true, .initialise_from_replica = "R"}));
+  EXPECT_TRUE(line.start == (grid::daemon::start_options{.read_only = true, .initialise_from_replica = "R"}));
   EXPECT_FALSE(line.deploy);
 }
 
@@ -55,4 +55,4 @@ TEST(node_command_line, the_help_uses_the_name_of_the_program) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

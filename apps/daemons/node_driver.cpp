@@ -24,7 +24,7 @@ error no_programs() {
   return {errc::permission_denied, "this node runs no programs; start its agent with --run-programs"};
 }
 
-std::vector<std::string> locator_addresses_of(const config::node_settings& settings) {
+std::vector<std::string> locator_addresses_of(const grid::daemon::node_settings& settings) {
   std::vector<std::string> out;
   const auto locator = config::parse_proxy(settings.locator.default_locator).value_or(config::proxy_text{});
   out.reserve(locator.endpoints.size());
@@ -36,7 +36,7 @@ std::vector<std::string> locator_addresses_of(const config::node_settings& setti
 
 /// Returns a function that warns once if a replica sees this agent at an address that the machine does not have.
 /// Returns an empty function for a plain node, and for an agent that already advertises such an address.
-std::function<void(const std::string&)> nat_check_of(const config::node_settings& settings, event_log& log) {
+std::function<void(const std::string&)> nat_check_of(const grid::daemon::node_settings& settings, event_log& log) {
   if (!settings.agent || !os::may_be_own_address(settings.agent->address)) return {};
   return [&log, own = settings.agent->address,
           has_warned = std::make_shared<std::atomic<bool>>()](const std::string& seen) {
@@ -51,14 +51,15 @@ std::function<void(const std::string&)> nat_check_of(const config::node_settings
 
 }  // namespace
 
-node_driver::node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime)
+node_driver::node_driver(const grid::daemon::node_settings& settings, inspector& inspections,
+                         lifetime& process_lifetime)
     : settings_{settings}, inspector_{inspections}, lifetime_{process_lifetime}, random_{os::seeded_prng()} {}
 
 template <typename Handle>
 auto node_driver::input_callback(Handle handle) {
   return [this, handle](auto... arguments) {
     auto deliver = [this, handle, values = std::tuple{std::move(arguments)...}]() mutable {
-      core_->handle_load(os::machine_load());
+      core_->handle_load(grid::node::processes::machine_load());
       core_->handle_wall_clock(std::chrono::milliseconds{os::wall_clock_ms()}, strand_.now());
       std::apply(handle, std::tuple_cat(std::tie(*core_), std::move(values), std::tuple{strand_.now()}));
     };
@@ -77,34 +78,35 @@ result<void> node_driver::open() {
   const auto on_output_lost = [this](const error& cause) {
     log_.write(event{severity::warning, "output_not_kept"}.with("message", cause.message));
   };
-  auto host = os::server_host::open(
+  auto host = grid::node::processes::server_host::open(
       {settings_.data_directory, settings_.output_directory, settings_.allows_root, settings_.output_bytes_max,
        /*copier_program=*/"/proc/self/exe", settings_.programs.environment_folder,
        settings_.agent ? settings_.agent->output_kept_time : std::chrono::seconds{},
        settings_.agent ? local_url_of(*settings_.agent) : "", settings_.data_kept_time},
-      {.done = input_callback(&grid_node::node::handle_action_done),
-       .ended = input_callback(&grid_node::node::handle_process_ended),
-       .replaced = input_callback(&grid_node::node::handle_process_replaced),
+      {.done = input_callback(&grid::node::node::handle_action_done),
+       .ended = input_callback(&grid::node::node::handle_process_ended),
+       .replaced = input_callback(&grid::node::node::handle_process_replaced),
        .trash_failed = on_trash_failed,
        .output_lost = on_output_lost,
        .removed_data_changed = std::bind_front(&event_log::write, &log_)});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
+  inspector_.report_log_changes(input_callback(&grid::node::node::handle_log_changed));
   return recall();
 }
 
 result<void> node_driver::recall() {
   const auto& files = host_->files();
-  auto found = grid_node::recall(files.read_grid(), files.read_plans(), locator_addresses_of(settings_));
+  auto found = grid::node::recall(files.read_grid(), files.read_plans(), locator_addresses_of(settings_));
   if (!found) return fail(found.error());
   found_ = *std::move(found);
   for (const auto& entry : found_.events) log_.write(entry);
   const auto revoked = files.revocations_file().load(log_);
   if (!revoked) return fail(revoked.error());
-  found_.revoked = trust::decode_revocations(revoked->content);
+  found_.revoked = grid::trust::decode_revocations(revoked->content);
   if (found_.grid) {
-    view_ = std::make_shared<const grid_node::grid_view>(
-        grid_node::grid_view{.database = found_.grid->database, .known_replicas = found_.grid->replicas.size()});
+    view_ = std::make_shared<const grid::node::grid_view>(
+        grid::node::grid_view{.database = found_.grid->database, .known_replicas = found_.grid->replicas.size()});
   }
   return {};
 }
@@ -118,12 +120,15 @@ void node_driver::add_known_locators(const Ice::CommunicatorPtr& communicator) {
   if (!found_.grid) return;
   for (const auto& replica : found_.grid->replicas) {
     const auto client = ice::to_proxy(communicator, replica.client.content()).value_or(nullptr);
-    if (client) search_->add(client->ice_identity({"Locator", settings_.instance_name}), grid_node::found_by::referral);
+    if (client) {
+      search_->add(client->ice_identity({"Locator", settings_.instance_name}), grid::node::found_by::referral);
+    }
   }
 }
 
-grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communicator) const {
-  return {.facts = os::machine_facts(settings_.name, host_->data_directory(), settings_.processor_sockets),
+grid::node::options node_driver::core_options(const Ice::CommunicatorPtr& communicator) const {
+  return {.facts = grid::node::processes::machine_facts(settings_.name, host_->data_directory(),
+                                                        settings_.processor_sockets),
           .incarnation = os::random_uuid(),
           .server_configuration = {.default_locator = communicator->getProperties()->getProperty("Ice.Default.Locator"),
                                    .discovery = settings_.discovery,
@@ -153,17 +158,18 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
-                        const std::shared_ptr<Ice::LocatorPrx>& collocated_locator, ice::server_calls::accounts users,
-                        std::function<node_protocol::certificate_warning()> certificate_warning) {
-  using grid_node::node;
+                        const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
+                        grid::ice::server_calls::accounts users,
+                        std::function<grid::node::protocol::certificate_warning()> certificate_warning) {
+  using grid::node::node;
   const auto endpoints = config::parse_endpoints(settings_.endpoints);
   const bool requires_tls =
       endpoints && !endpoints->empty() && std::ranges::all_of(*endpoints, &config::endpoint_text::is_encrypted);
   if (ice::requires_roles(*communicator)) {
-    gate_.emplace(ice::install_revocation_gate(communicator, log_)).set(found_.revoked);
+    gate_.emplace(grid::ice::install_revocation_gate(communicator, log_)).set(found_.revoked);
   }
-  links_.emplace(communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
-                 ice::replica_connector::handlers{
+  links_.emplace(communicator, grid::ice::replica_connector::options{settings_.instance_name, requires_tls},
+                 grid::ice::replica_connector::handlers{
                      input_callback(&node::handle_connected), input_callback(&node::handle_message),
                      input_callback(&node::handle_closed),
                      settings_.agent ? nat_check_of(settings_, log_) : input_callback(&node::handle_seen_address)});
@@ -175,10 +181,10 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   lifetime_.on_reload_refused(input_callback(&node::handle_reload_refused));
   calls_.emplace(communicator, std::move(users));
   condition_.emplace(
-      probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()},
-                                        std::move(certificate_warning)},
-      [this, pass_on = input_callback(&node::handle_condition)](const node_protocol::daemon_condition& found) {
-        last_condition_ = std::make_shared<const node_protocol::daemon_condition>(found);
+      grid::registry::probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()},
+                                                        std::move(certificate_warning)},
+      [this, pass_on = input_callback(&node::handle_condition)](const grid::node::protocol::daemon_condition& found) {
+        last_condition_ = std::make_shared<const grid::node::protocol::daemon_condition>(found);
         pass_on(found);
       });
   strand_.post([this, options = core_options(communicator)] {
@@ -193,18 +199,18 @@ void node_driver::keep_measuring() {
   constexpr std::chrono::seconds usage_interval{5};
   strand_.at(strand_.now() + usage_interval, [this] { keep_measuring(); });
   host_->delete_old_data();
-  node_protocol::usage_report wanted;
+  grid::node::protocol::usage_report wanted;
   for (const auto& status : core_->statuses()) {
     if (status.pid != 0) wanted.servers[status.id].pid = status.pid;
   }
-  if (!wanted.servers.empty()) host_->measure(std::move(wanted), input_callback(&grid_node::node::handle_usage));
+  if (!wanted.servers.empty()) host_->measure(std::move(wanted), input_callback(&grid::node::node::handle_usage));
 }
 
 void node_driver::apply_effects() {
   if (core_->has_stopped()) return;
   auto effects = core_->poll_ready(strand_.now());
   if (auto view = core_->view(); view != *view_.load()) {
-    view_ = std::make_shared<const grid_node::grid_view>(std::move(view));
+    view_ = std::make_shared<const grid::node::grid_view>(std::move(view));
   }
   if (effects.revoked) gate_->set(*effects.revoked);
   for (const auto& entry : effects.events) log_.write(entry);
@@ -219,7 +225,7 @@ void node_driver::apply_effects() {
   for (const auto& job : effects.inspections) inspect(job);
   for (const auto link : effects.closed_links) links_->close(link);
   for (const auto& link : effects.new_links) links_->open(link);
-  if (!effects.strangers.empty()) search_->forget(effects.strangers);
+  if (!effects.foreign_replicas.empty()) search_->forget(effects.foreign_replicas);
   if (!effects.members.empty()) search_->forget_all_but(effects.members);
   if (effects.wants_search) search_->ask(effects.connected_replicas);
   for (auto& happened : effects.for_agent) agent_->session(std::move(happened));
@@ -232,7 +238,7 @@ void node_driver::apply_effects() {
   stopped_.set_value();
 }
 
-void node_driver::serve_local_locator(grid_node::ready& effects) {
+void node_driver::serve_local_locator(grid::node::ready& effects) {
   for (const auto& reply : effects.local_replies) {
     if (const auto entry = local_requests_.extract(reply.request)) {
       entry.mapped()(reply.failure ? fail(*reply.failure) : result<void>{});
@@ -241,11 +247,11 @@ void node_driver::serve_local_locator(grid_node::ready& effects) {
   if (!effects.own_objects.empty()) local_locator_->note_objects(std::move(effects.own_objects));
 }
 
-local_locator::node_access node_driver::access() {
-  const auto read = [this](std::function<void(const grid_node::node&)> use) {
+grid::local_locator::node_access node_driver::access() {
+  const auto read = [this](std::function<void(const grid::node::node&)> use) {
     strand_.post([this, use = std::move(use)] { use(*core_); });
   };
-  const auto command = [this](grid_node::node& core, node_protocol::command content,
+  const auto command = [this](grid::node::node& core, grid::node::protocol::command content,
                               std::function<void(const result<void>&)> done, instant now) {
     local_requests_.emplace(++last_local_request_, std::move(done));
     core.handle_local_request({last_local_request_, std::move(content)}, now);
@@ -257,7 +263,7 @@ std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std:
   auto replicas = view()->replicas;
   // Sort the best replicas first. Ties are broken by a hash that includes the node's name, which spreads the nodes over
   // the replicas.
-  std::ranges::sort(replicas, {}, [&](const grid_node::replica_contact& replica) {
+  std::ranges::sort(replicas, {}, [&](const grid::node::replica_contact& replica) {
     const auto& name = replica.address.name;
     return std::tuple{replica.is_stale, replica.is_silent, name != preferred,
                       std::hash<std::string>{}(settings_.name + name)};
@@ -265,7 +271,7 @@ std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std:
   std::vector<std::shared_ptr<Ice::LocatorPrx>> out;
   std::set<std::string> connected;
   for (const auto& replica : replicas) {
-    const auto& endpoints = *connected.insert(catalog::endpoints_text(replica.address.internal.view())).first;
+    const auto& endpoints = *connected.insert(grid::catalog::endpoints_text(replica.address.internal.view())).first;
     if (auto locator = search_->locator_of(endpoints)) out.push_back(std::move(locator));
   }
   if (out.size() < replicas.size() && os::now() >= next_locator_search_) {
@@ -293,74 +299,77 @@ first_contact node_driver::contact() {
   return out;
 }
 
-void node_driver::send_for_agent(node_protocol::link_id link, const bytes& content) {
-  strand_.post(
-      [this, message = grid_node::outgoing{link, node_protocol::agent_data{content}}] { links_->send(message); });
+void node_driver::send_for_agent(grid::node::protocol::link_id link, const bytes& content) {
+  strand_.post([this, message = grid::node::outgoing{link, grid::node::protocol::agent_data{content}}] {
+    links_->send(message);
+  });
 }
 
 std::function<void(uuid, uuid)> node_driver::grid_changer() {
-  return input_callback(&grid_node::node::handle_grid_changed);
+  return input_callback(&grid::node::node::handle_grid_changed);
 }
 
-void node_driver::close_for_agent(node_protocol::link_id link) {
-  input_callback (&grid_node::node::handle_closed)(link, std::string{"the agent cannot use this session"});
+void node_driver::close_for_agent(grid::node::protocol::link_id link) {
+  input_callback (&grid::node::node::handle_closed)(link, std::string{"the agent cannot use this session"});
 }
 
-void node_driver::perform(grid_node::host_action action) {
-  const bool runs_program = std::holds_alternative<grid_node::install_server>(action.content) ||
-                            std::holds_alternative<grid_node::check_spawn>(action.content) ||
-                            std::holds_alternative<grid_node::spawn_process>(action.content);
+void node_driver::perform(grid::node::host_action action) {
+  const bool runs_program = std::holds_alternative<grid::node::install_server>(action.content) ||
+                            std::holds_alternative<grid::node::check_spawn>(action.content) ||
+                            std::holds_alternative<grid::node::spawn_process>(action.content);
   if (settings_.runs_programs || !runs_program) return host_->perform(std::move(action));
-  input_callback (&grid_node::node::handle_action_done)(
-      grid_node::action_done{action.server, action.ticket, no_programs()});
+  input_callback (&grid::node::node::handle_action_done)(
+      grid::node::action_done{action.server, action.ticket, no_programs()});
 }
 
-void node_driver::perform(const grid_node::remote_call& call) {
-  const call_answer finish = [deliver = input_callback(&grid_node::node::handle_call_done), server = call.server,
+void node_driver::perform(const grid::node::remote_call& call) {
+  const call_answer finish = [deliver = input_callback(&grid::node::node::handle_call_done), server = call.server,
                               ticket = call.ticket](const result<std::string>& outcome) {
-    deliver(grid_node::call_done{server, ticket, outcome ? std::nullopt : std::optional{outcome.error()},
-                                 outcome.value_or("")});
+    deliver(grid::node::call_done{server, ticket, outcome ? std::nullopt : std::optional{outcome.error()},
+                                  outcome.value_or("")});
   };
   std::visit([&](const auto& content) { this->perform(content, finish); }, call.content);
 }
 
-void node_driver::perform(const grid_node::check_port& call, const call_answer& finish) {
+void node_driver::perform(const grid::node::check_port& call, const call_answer& finish) {
   const auto look_for_warning = [this, call, finish](const result<void>& outcome) {
     if (!outcome || !call.wants_warning) return finish(outcome.transform([] { return std::string{}; }));
-    const probes::listing listed{call.listed_address, call.bound_address, call.must_listen_there,
-                                 call.listed_ports.number, call.listed_ports.named};
-    probes::find_check_warning(checks_, call.check.value_or(descriptor::health_check{}), listed, finish);
+    const grid::registry::probes::listing listed{call.listed_address, call.bound_address, call.must_listen_there,
+                                                 call.listed_ports.number, call.listed_ports.named};
+    grid::registry::probes::find_check_warning(checks_, call.check.value_or(grid::catalog::descriptor::health_check{}),
+                                               listed, finish);
   };
   call.check ? checks_.run(*call.check, look_for_warning) : look_for_warning({});
 }
 
-void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {
+void node_driver::perform(const grid::node::read_error_output& call, const call_answer& finish) {
   inspector_.read_error_output(
-      call, host_->tools().accounts, [finish](const result<node_protocol::inspection_result>& read) {
-        finish(read.transform([](const auto& lines) { return std::get<node_protocol::file_chunk>(lines).text; }));
+      call, host_->tools().accounts, [finish](const result<grid::node::protocol::inspection_result>& read) {
+        finish(
+            read.transform([](const auto& lines) { return std::get<grid::node::protocol::file_chunk>(lines).text; }));
       });
 }
 
-void node_driver::inspect(const grid_node::inspection_job& job) {
-  const auto done = [deliver = input_callback(&grid_node::node::handle_inspected), link = job.link,
-                     request = job.request](const result<node_protocol::inspection_result>& outcome) {
-    deliver(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
+void node_driver::inspect(const grid::node::inspection_job& job) {
+  const auto done = [deliver = input_callback(&grid::node::node::handle_inspected), link = job.link,
+                     request = job.request](const result<grid::node::protocol::inspection_result>& outcome) {
+    deliver(grid::node::outgoing{link, grid::node::protocol::make_reply(request, outcome)});
   };
   // A node that runs no programs reads no server logs either, because a descriptor may name any file as a log.
   if (job.server && !settings_.runs_programs) return done(fail(no_programs()));
-  if (const auto* read = std::get_if<node_protocol::file_read>(&job.content);
-      job.server && read != nullptr && read->log == node_protocol::last_lines_log) {
+  if (const auto* read = std::get_if<grid::node::protocol::file_read>(&job.content);
+      job.server && read != nullptr && read->log == grid::node::protocol::last_lines_log) {
     const auto offset = host_->last_start_of(job.server->id).error_offset;
     return inspector_.read_error_output({job.server, offset}, host_->tools().accounts, done);
   }
   inspector_.perform(job, host_->tools().accounts, done);
 }
 
-void node_driver::end_with(void (grid_node::node::*last_input)(instant)) {
+void node_driver::end_with(void (grid::node::node::*last_input)(instant)) {
   const bool has_started = links_.has_value();
   if (has_started && strand_.post([this, last_input] { std::invoke(last_input, *core_, strand_.now()); })) {
     const auto stopped = stopped_.get_future();
-    if (is_stop_interactive_ && last_input == &grid_node::node::handle_stop) await_stop_interactively(stopped);
+    if (is_stop_interactive_ && last_input == &grid::node::node::handle_stop) await_stop_interactively(stopped);
     stopped.wait();
   }
   strand_.stop();
@@ -373,7 +382,7 @@ void node_driver::await_stop_interactively(const std::future<void>& stopped) {
   const auto kill_servers = [this] {
     if (core_->has_stopped()) return;
     for (const auto& server : core_->statuses()) {
-      core_->handle_local_request({++last_local_request_, node_protocol::signal_server{server.id, "SIGKILL"}},
+      core_->handle_local_request({++last_local_request_, grid::node::protocol::signal_server{server.id, "SIGKILL"}},
                                   strand_.now());
     }
   };

@@ -44,11 +44,11 @@ constexpr std::chrono::seconds replica_retry_delay{30};
 /// reload, so that one server's files do not take the other servers out of service.
 constexpr std::chrono::seconds jobs_timeout{3};
 constexpr std::chrono::seconds replica_timeout{30};
-using node_protocol::disk_timeout;
+using grid::node::protocol::disk_timeout;
 
 /// Before a reload: fails if this binary cannot read the data that the running daemon has stored. A corrupt state file
 /// is ignored, because a daemon starts without it anyway.
-result<void> check_stored_data(const config::node_settings& settings) {
+result<void> check_stored_data(const grid::daemon::node_settings& settings) {
   std::vector<std::filesystem::path> files;
   for (const char* name : {"grid", "plans", "address", "locator-port", "locator-answers", "locator-objects",
                            "revocations", "services/grid", "services/knowledge"}) {
@@ -56,13 +56,13 @@ result<void> check_stored_data(const config::node_settings& settings) {
   }
   if (settings.registry) {
     const std::filesystem::path directory = settings.registry->database.path;
-    const auto database = os::measure_database(directory);
+    const auto database = grid::replication::measure_database(directory);
     if (!database && database.error().code != errc::not_found) return fail(database.error());
     files.insert(files.end(), {directory / "agents", directory / "icegrid-import", directory / "machines",
                                directory / "revocations"});
   }
   for (const auto& file : files) {
-    const auto found = os::state_file{file}.read();
+    const auto found = grid::node::processes::state_file{file}.read();
     if (!found && (found.error().code == errc::incompatible || found.error().code == errc::io_error)) {
       return fail(found.error());
     }
@@ -76,18 +76,19 @@ void add_shortcuts_to_own_replica(const Ice::CommunicatorPtr& communicator, cons
   for (const std::string adapter : {"IceGrid.Registry.Client", "IceGrid.Registry.Internal"}) {
     const auto published = config::value_of(properties, adapter + ".PublishedHost");
     for (const auto& one :
-         config::resolved_endpoints(properties, config::value_of(properties, adapter + ".Endpoints"))) {
+         grid::daemon::resolved_endpoints(properties, config::value_of(properties, adapter + ".Endpoints"))) {
       const auto host = config::parse_ip_address(one.host.value_or(""));
       if (published.empty() || !host || host->is_loopback() || one.port.empty()) continue;
-      ice::peer_connector::of(communicator)->add_shortcut(published, {.host = *one.host, .port = std::stoi(one.port)});
+      grid::ice::peer_connector::of(communicator)
+          ->add_shortcut(published, {.host = *one.host, .port = std::stoi(one.port)});
     }
   }
 }
 
 }  // namespace
 
-node_process::node_process(config::node_settings settings, config::property_map properties,
-                           std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime)
+node_process::node_process(grid::daemon::node_settings settings, config::property_map properties,
+                           std::optional<deploy_request> deploy, event_log& log, lifetime& process_lifetime)
     : settings_{std::move(settings)},
       properties_{std::move(properties)},
       deploy_{std::move(deploy)},
@@ -133,7 +134,7 @@ bool node_process::close_within(duration timeout, std::string_view part, std::fu
   return false;
 }
 
-os::passed_sockets node_process::hand_over() {
+grid::daemon::passed_sockets node_process::hand_over() {
   lifetime_.on_certificate_question(nullptr);
   if (registry_) registry_->leave_rollouts();
   if (agent_) handed_over_ = agent_->hand_over();
@@ -156,12 +157,12 @@ result<void> node_process::check() {
   }
   // Reject an unusable certificate, unless the running daemon's is unusable too: then a reload loses nothing, and an
   // upgrade must stay possible.
-  const bool may_be_unusable = os::own_program::has_parent_unusable_certificate();
+  const bool may_be_unusable = grid::daemon::own_program::has_parent_unusable_certificate();
   if (const auto status = certificate_.status(); !status.is_usable() && !may_be_unusable) {
     return fail(error{errc::invalid_argument, status.message});
   }
   auto* const context = ice::tls_context_of(communicator_);
-  if (const auto chain = os::own_program::chain_of_parent();
+  if (const auto chain = grid::daemon::own_program::chain_of_parent();
       !chain.empty() && context != nullptr && !net::trusts_chain(*context, chain)) {
     return fail(
         errc::invalid_argument,
@@ -191,19 +192,19 @@ result<void> node_process::open(std::function<void()> on_ready) {
   });
 }
 
-result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
+result<void> node_process::open_local_locator(grid::daemon::passed_sockets& inherited) {
   if (!settings_.local_locator) return {};
   const bool uses_tls = ice::has_secure_endpoint(settings_.endpoints) ||
                         ice::has_secure_endpoint(settings_.locator.default_locator) ||
                         (settings_.registry && ice::has_secure_endpoint(settings_.registry->endpoints.server));
-  auto opened =
-      local_locator::server::open({.wanted = *settings_.local_locator,
-                                   .instance_name = settings_.instance_name,
-                                   .directory = std::filesystem::path{settings_.data_directory} / "muster",
-                                   .checks_callers = uses_tls,
-                                   .advertised_address = settings_.agent ? settings_.agent->advertised_address() : "",
-                                   .grid = std::bind_front(&node_driver::view, &driver_)},
-                                  inherited, log_);
+  auto opened = grid::local_locator::server::open(
+      {.wanted = *settings_.local_locator,
+       .instance_name = settings_.instance_name,
+       .directory = std::filesystem::path{settings_.data_directory} / "muster",
+       .checks_callers = uses_tls,
+       .advertised_address = settings_.agent ? settings_.agent->advertised_address() : "",
+       .grid = std::bind_front(&node_driver::view, &driver_)},
+      inherited, log_);
   if (!opened) return fail(opened.error().code, "Muster.Node.Locator.Endpoint: {}", opened.error().message);
   locator_ = *std::move(opened);
   driver_.use_local_locator(*locator_);
@@ -220,10 +221,10 @@ void node_process::start_local_locator() {
 }
 
 result<void> node_process::open_communicator() {
-  if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
-  const auto own_properties = settings_.registry ? ice::without_registry_plugins(properties_) : properties_;
+  if (auto usable = grid::daemon::check_encrypted_key(properties_); !usable) return usable;
+  const auto own_properties = settings_.registry ? grid::ice::without_registry_plugins(properties_) : properties_;
   if (!own_properties) return fail(own_properties.error());
-  auto communicator = ice::make_communicator(settings_, *own_properties, log_);
+  auto communicator = grid::ice::make_communicator(settings_, *own_properties, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
   certificate_.use(ice::tls_context_of(communicator_));
@@ -232,7 +233,7 @@ result<void> node_process::open_communicator() {
   return read_accounts();
 }
 
-result<void> node_process::open_agent(os::passed_sockets inherited) {
+result<void> node_process::open_agent(grid::daemon::passed_sockets inherited) {
   if (!settings_.agent) return {};
   agent_.emplace(settings_, registry_.get(), driver_, log_);
   agent_->driver().handle_drained(driver_.was_drained());
@@ -241,7 +242,7 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
     return opened;
   }
   lifetime_.on_hangup([&agent = *agent_] { agent.read_definitions(); });
-  using agent_runtime::agent_driver;
+  using grid::agent::agent_driver;
   driver_.share_with_agent({std::bind_front(&agent_driver::handle_session, &agent_->driver()),
                             std::bind_front(&agent_driver::handle_drained, &agent_->driver()),
                             std::bind_front(&agent_driver::handle_servers, &agent_->driver())});
@@ -252,13 +253,14 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
 // replica starts anyway, because it can answer lookups until that write.
 result<void> node_process::check_replica_disk() const {
   if (!settings_.agent || driver_.view()->known_replicas < 2) return {};
-  const node_protocol::daemon_condition found{.disk = probes::check_writing(settings_.registry->database.path)};
+  const grid::node::protocol::daemon_condition found{
+      .disk = grid::registry::probes::check_writing(settings_.registry->database.path)};
   return found.has_failing_disk() ? fail(errc::io_error, "{}", to_text(found.disk)) : result<void>{};
 }
 
 result<void> node_process::open_registry() {
   if (!settings_.registry) {
-    return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
+    return grid::ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   }
   auto opened = check_replica_disk().and_then([this] {
     registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
@@ -289,13 +291,13 @@ result<void> node_process::read_accounts() {
                 settings_.user_account_mapper, ice::to_text(std::current_exception()));
   }
   if (settings_.user_accounts.empty()) return {};
-  auto accounts = os::load_user_accounts(settings_.user_accounts);
+  auto accounts = grid::daemon::load_user_accounts(settings_.user_accounts);
   if (!accounts) return fail(accounts.error().code, "IceGrid.Node.UserAccounts: {}", accounts.error().message);
   users_.by_user = *std::move(accounts);
   return {};
 }
 
-os::own_program::running_certificate node_process::describe_certificate() const {
+grid::daemon::own_program::running_certificate node_process::describe_certificate() const {
   // A reload loses nothing if the certificate is unusable already, or if no other machine is connected.
   if (!certificate_.status().is_usable()) return {/*is_unusable=*/true, /*trusted_chain=*/{}};
   const auto is_other = [this](const auto& replica) {
@@ -353,7 +355,7 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
   // Also try the server agents that this agent remembers, because those in --join may all be gone by now. Unlike the
   // node's list of replicas, the agent's list includes machines that the grid has forgotten.
   for (const auto& server : agent_->driver().former_servers()) {
-    const auto address = config::parse_host_port(server);
+    const auto address = grid::daemon::parse_host_port(server);
     if (!address) continue;
     try {
       const auto found = communicator_->stringToProxy(fmt::format(
@@ -388,7 +390,7 @@ void node_process::greet() {
   if (!greeting_) return;
   auto contact = driver_.contact();
   if (registry_) {
-    contact.trouble = registry_->trouble();
+    contact.status_message = registry_->status_message();
     contact.awaits_bootstrap = registry_->awaits_bootstrap() && settings_.registry->arbiter.kind.empty();
   }
   std::fputs(std::exchange(greeting_, nullptr)(contact).c_str(), stdout);
@@ -442,12 +444,12 @@ void node_process::deploy() {
   }
 }
 
-result<void> check_node_configuration(const configuration& next, const config::start_options& start) {
-  const auto parsed = config::read_node_settings(next.properties, start);
+result<void> check_node_configuration(const configuration& next, const grid::daemon::start_options& start) {
+  const auto parsed = grid::daemon::read_node_settings(next.properties, start);
   if (!parsed) return fail(parsed.error());
   const auto& agent = parsed->settings.agent;
   if (!agent) return {};
-  return agent_runtime::read_definition_folder(*agent).transform([](const auto&) {});
+  return grid::agent::read_definition_folder(*agent).transform([](const auto&) {});
 }
 
 }  // namespace muster::apps

@@ -21,8 +21,8 @@ namespace muster::apps {
 /// also starts before the node and stops after it.
 class node_process final : public daemon_process {
  public:
-  node_process(config::node_settings settings, config::property_map properties,
-               std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime);
+  node_process(grid::daemon::node_settings settings, config::property_map properties,
+               std::optional<deploy_request> deploy, event_log& log, lifetime& process_lifetime);
   ~node_process() override;
 
   /// Sets the function that builds the startup banner. The banner is printed once the daemon serves, or has waited a
@@ -35,11 +35,11 @@ class node_process final : public daemon_process {
   void remember_name() noexcept { remembers_name_ = true; }
   void make_stop_interactive() noexcept { driver_.make_stop_interactive(); }
   [[nodiscard]] result<void> check() override;
-  void inherit(os::passed_sockets&& sockets) override { inherited_ = std::move(sockets); }
+  void inherit(grid::daemon::passed_sockets&& sockets) override { inherited_ = std::move(sockets); }
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
-  [[nodiscard]] os::passed_sockets hand_over() override;
+  [[nodiscard]] grid::daemon::passed_sockets hand_over() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:
@@ -52,17 +52,17 @@ class node_process final : public daemon_process {
   /// Deploys the application file given with `--deploy`. Retries while no master is reachable or the update lock is
   /// taken. Any other failure is only logged, because the node's other applications must keep running.
   void deploy();
-  [[nodiscard]] result<void> open_local_locator(os::passed_sockets& inherited);
+  [[nodiscard]] result<void> open_local_locator(grid::daemon::passed_sockets& inherited);
   void start_local_locator();
   [[nodiscard]] result<void> check_replica_disk() const;
   [[nodiscard]] result<void> open_registry();
-  [[nodiscard]] result<void> open_agent(os::passed_sockets inherited);
+  [[nodiscard]] result<void> open_agent(grid::daemon::passed_sockets inherited);
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
   /// Waits, for a limited time, until the grid's first admin token is stored, because a script may use it as soon as
   /// the daemon is ready.
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
-  [[nodiscard]] os::own_program::running_certificate describe_certificate() const;
+  [[nodiscard]] grid::daemon::own_program::running_certificate describe_certificate() const;
   /// Runs one step of a shutdown, which may hang in a file system. After `timeout` it abandons the step and returns
   /// false. The step's thread then still uses this object, so the process must exit or exec without destroying it.
   bool close_within(duration timeout, std::string_view part, std::function<void()> step);
@@ -70,9 +70,9 @@ class node_process final : public daemon_process {
   void print_ready_lines();
   void notify_ready();
 
-  const config::node_settings settings_;
+  const grid::daemon::node_settings settings_;
   const config::property_map properties_;
-  const std::optional<config::deploy_request> deploy_;
+  const std::optional<deploy_request> deploy_;
   inspector inspector_;
   event_log& log_{inspector_.log()};
   lifetime& lifetime_;
@@ -82,23 +82,24 @@ class node_process final : public daemon_process {
   bool remembers_name_{false};
   bool has_printed_ready_{false};
   std::function<std::string(const first_contact&)> greeting_;
-  os::passed_sockets inherited_;
-  os::passed_sockets handed_over_;
+  grid::daemon::passed_sockets inherited_;
+  grid::daemon::passed_sockets handed_over_;
   bool has_abandoned_step_{false};
   os::thread_group closing_threads_{"closing"};
 
   lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;
-  std::unique_ptr<local_locator::server> locator_;
+  std::unique_ptr<grid::local_locator::server> locator_;
   node_driver driver_;
   std::optional<agent_process> agent_;
   Ice::CommunicatorPtr communicator_;
-  ice::server_calls::accounts users_;
+  grid::ice::server_calls::accounts users_;
   /// Runs the timer that makes the agent exit and retry its replica. Set only if the replica's disk failed at startup.
   std::optional<os::strand> replica_retry_;
 };
 
 /// Before a reload: fails if a new process would refuse this configuration.
-[[nodiscard]] result<void> check_node_configuration(const configuration& next, const config::start_options& start);
+[[nodiscard]] result<void> check_node_configuration(const configuration& next,
+                                                    const grid::daemon::start_options& start);
 
 }  // namespace muster::apps

@@ -21,7 +21,8 @@ struct listener {
   std::uint16_t port{0};
 };
 
-std::vector<listener> listeners_of(const config::node_settings& settings, const config::property_map& properties) {
+std::vector<listener> listeners_of(const grid::daemon::node_settings& settings,
+                                   const config::property_map& properties) {
   std::vector<listener> out;
   const auto add = [&](const char* property, const auto& wanted) {
     if (!wanted.host.empty()) out.push_back({property, wanted.host, wanted.port});
@@ -49,7 +50,8 @@ std::vector<listener> listeners_of(const config::node_settings& settings, const 
 bool is_port_of_parent(std::uint16_t port) {
   // Besides the list of ports that the running daemon has passed, check its actual sockets. If it is still starting, it
   // may have opened the port after it made that list.
-  return os::own_program::ports_of_parent().contains(port) || os::listens_on(::getppid(), port);
+  return grid::daemon::own_program::ports_of_parent().contains(port) ||
+         grid::node::processes::listens_on(::getppid(), port);
 }
 
 result<void> check_listener(const listener& wanted) {
@@ -62,7 +64,7 @@ result<void> check_listener(const listener& wanted) {
 
 }  // namespace
 
-result<void> check_ports(const config::node_settings& settings, const config::property_map& properties) {
+result<void> check_ports(const grid::daemon::node_settings& settings, const config::property_map& properties) {
   std::map<std::pair<std::string, std::uint16_t>, std::string> owners;
   for (const auto& wanted : listeners_of(settings, properties)) {
     const auto [owner, is_free] = owners.try_emplace({wanted.host, wanted.port}, wanted.property);

@@ -8,6 +8,7 @@ namespace muster::apps {
 
 /// Part of the trial run before a reload: fails if a port could not be opened even after the running daemon releases
 /// its own ports.
-[[nodiscard]] result<void> check_ports(const config::node_settings& settings, const config::property_map& properties);
+[[nodiscard]] result<void> check_ports(const grid::daemon::node_settings& settings,
+                                       const config::property_map& properties);
 
 }  // namespace muster::apps

@@ -16,14 +16,14 @@ namespace {
 constexpr const char* force_option = "--force";
 constexpr const char* initdb_option = "--initdb-from-replica";
 
-std::vector<std::string> acting_options(const config::start_options& start) {
+std::vector<std::string> acting_options(const grid::daemon::start_options& start) {
   std::vector<std::string> out;
   if (start.force && !start.read_only) out.emplace_back(force_option);  // a read-only start discards nothing
   if (start.initialise_from_replica) out.emplace_back(initdb_option);
   return out;
 }
 
-os::state_file spent_mark_of(const std::string& option, const std::filesystem::path& directory) {
+grid::node::processes::state_file spent_mark_of(const std::string& option, const std::filesystem::path& directory) {
   return {directory / ("spent" + option.substr(1))};
 }
 
@@ -42,19 +42,21 @@ void mark_spent(const std::string& option, const std::filesystem::path& director
 
 }  // namespace
 
-void drop_spent_options(config::start_options& start, const std::filesystem::path& directory) {
+void drop_spent_options(grid::daemon::start_options& start, const std::filesystem::path& directory) {
   // Resolve a relative path against / if the daemon will change to that directory before it opens the database.
   const auto database = start.changes_directory ? "/" / directory : directory;
   for (const auto& option : acting_options(start)) {
     const auto mark = spent_mark_of(option, database).read();
-    if (!os::own_program::has_predecessor() && (!mark || mark->content != identity_of_database(database))) continue;
+    if (!grid::daemon::own_program::has_predecessor() && (!mark || mark->content != identity_of_database(database))) {
+      continue;
+    }
     if (option == force_option) start.force = false;
     if (option == initdb_option) start.initialise_from_replica.reset();
     start.spent_options.push_back(option);
   }
 }
 
-void keep_spent_options(const config::registry_settings& settings, event_log& log) {
+void keep_spent_options(const grid::daemon::registry_settings& settings, event_log& log) {
   for (const char* option : {force_option, initdb_option}) {
     if (std::ranges::contains(settings.start.spent_options, option)) continue;
     spent_mark_of(option, settings.database.path).remove();
@@ -68,7 +70,7 @@ void keep_spent_options(const config::registry_settings& settings, event_log& lo
   }
 }
 
-void spend_options(const config::registry_settings& settings, event_log& log) {
+void spend_options(const grid::daemon::registry_settings& settings, event_log& log) {
   for (const auto& option : acting_options(settings.start)) mark_spent(option, settings.database.path, log);
 }
 

@@ -12,13 +12,13 @@ namespace muster::apps {
 
 /// Moves the options that are spent on the database in `directory` to `start.spent_options`. After a reload, all
 /// options are spent. Changes no file.
-void drop_spent_options(config::start_options& start, const std::filesystem::path& directory);
+void drop_spent_options(grid::daemon::start_options& start, const std::filesystem::path& directory);
 
 /// Marks the options in `start.spent_options`, and removes the other marks. Call it when the database is open, so that
 /// a start without an option enables that option again, even if the start then fails.
-void keep_spent_options(const config::registry_settings& settings, event_log& log);
+void keep_spent_options(const grid::daemon::registry_settings& settings, event_log& log);
 
 /// Marks the options that have acted at this start. Call it when the replica serves.
-void spend_options(const config::registry_settings& settings, event_log& log);
+void spend_options(const grid::daemon::registry_settings& settings, event_log& log);
 
 }  // namespace muster::apps

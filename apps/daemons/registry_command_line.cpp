@@ -2,7 +2,7 @@
 
 #include "apps/daemons/daemon_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr const char* registry_description =
@@ -72,4 +72,4 @@ result<registry_command_line> parse_registry_command_line(std::string_view progr
 
 std::string registry_help(std::string_view program) { return help_of(program, declare_registry); }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -9,7 +9,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -29,7 +29,7 @@ struct registry_command_line {
   /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1. These properties override
   /// those in configuration files.
   std::vector<std::pair<std::string, std::string>> properties;
-  start_options start;
+  grid::daemon::start_options start;
   daemon_request daemon;
 };
 
@@ -44,4 +44,4 @@ struct registry_command_line {
 /// Declares `muster registry`. Its options store their values in `line`.
 void declare_registry(verb_parser& verb, registry_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using ::testing::ElementsAre;
@@ -83,4 +83,4 @@ TEST(registry_command_line, the_help_lists_each_option_and_an_example) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

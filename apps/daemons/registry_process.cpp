@@ -52,21 +52,21 @@ void await_stop_step(const std::function<void(std::function<void()>)>& begin, ev
   }
 }
 
-os::health to_health(const registry::published_state& state, bool is_open, const std::string& replica) {
+grid::daemon::health to_health(const grid::registry::published_state& state, bool is_open, const std::string& replica) {
   return {.is_serving = state.is_serving && is_open && !state.is_stuck(),
           .replica = replica,
-          .role = std::string{replication::to_string(state.role)},
-          .phase = std::string{replication::to_string(state.phase)},
+          .role = std::string{grid::replication::to_string(state.role)},
+          .phase = std::string{grid::replication::to_string(state.phase)},
           .master = state.master_name,
           .term = state.term.number,
           .serial = state.serial.value(),
-          .trouble = state.trouble,
+          .status_message = state.status_message,
           .problems = state.problems.size(),
           .waiting = waiting_reason(state, is_open)};
 }
 
 /// Resolves the other replicas' names before they are needed, so that a failover does not have to wait for DNS.
-void prefetch_hosts_of_replicas(const registry::published_state& state) {
+void prefetch_hosts_of_replicas(const grid::registry::published_state& state) {
   for (const auto& replica : state.replicas->replicas) {
     for (const auto* proxy : {&replica.published.internal, &replica.published.client}) {
       for (const auto& endpoint : ip_endpoints_of(proxy->view())) os::prefetch_host(std::string{endpoint.host});
@@ -76,26 +76,27 @@ void prefetch_hosts_of_replicas(const registry::published_state& state) {
 
 /// Sets one field of the replica's report, from any thread.
 template <typename Field, typename Value>
-void report(registry::service& replica, Field field, Value value) {
+void report(grid::registry::replica_runtime& replica, Field field, Value value) {
   replica.strand().post([&replica, field, value = std::move(value)] {
-    replica.edit_report([&](registry::replica_report& own) { own.*field = value; });
+    replica.edit_report([&](grid::registry::replica_report& own) { own.*field = value; });
   });
 }
 
-front_end::password_verifier to_password_verifier(const std::shared_ptr<ice::permissions_verifier>& verifier) {
+grid::front_end::password_verifier to_password_verifier(
+    const std::shared_ptr<grid::ice::permissions_verifier>& verifier) {
   if (!verifier) return {};
   const auto check = [verifier](const std::string& user, const std::string& password, const auto& done) {
-    verifier->check(user, password, /*context=*/{}, [done](const result<ice::verdict>& verdict) {
-      done(verdict.transform([](const ice::verdict& given) { return given.is_allowed; }));
+    verifier->check(user, password, /*context=*/{}, [done](const result<grid::ice::verdict>& verdict) {
+      done(verdict.transform([](const grid::ice::verdict& given) { return given.is_allowed; }));
     });
   };
   return {check, verifier->accepts_all()};
 }
 
-std::string http_url(const config::http_settings& http, std::uint16_t port) {
+std::string http_url(const grid::daemon::http_settings& http, std::uint16_t port) {
   if (!http.url.empty()) return http.url;
   const auto host = http.host == "0.0.0.0" || http.host == "::" ? os::host_name() : http.host;
-  return fmt::format("{}://{}", http.uses_tls ? "https" : "http", catalog::authority_of(host, port));
+  return fmt::format("{}://{}", http.uses_tls ? "https" : "http", grid::catalog::authority_of(host, port));
 }
 
 }  // namespace
@@ -103,14 +104,14 @@ std::string http_url(const config::http_settings& http, std::uint16_t port) {
 // --- The setup and the storage ---
 
 result<void> replica_setup::open_passwords(std::string_view property, const std::string& file,
-                                           std::unique_ptr<os::crypt_password_worker>& worker,
-                                           ice::password_check& check) {
+                                           std::unique_ptr<grid::daemon::crypt_password_worker>& worker,
+                                           grid::ice::password_check& check) {
   if (file.empty()) return {};
-  auto loaded = os::crypt_password_file::load(file);
+  auto loaded = grid::daemon::crypt_password_file::load(file);
   if (!loaded) return fail(loaded.error().code, "{}: {}", property, loaded.error().message);
   warnings.insert(warnings.end(), loaded->warnings().begin(), loaded->warnings().end());
-  worker = std::make_unique<os::crypt_password_worker>(std::move(*loaded));
-  check = std::bind_front(&os::crypt_password_worker::check, worker.get());
+  worker = std::make_unique<grid::daemon::crypt_password_worker>(std::move(*loaded));
+  check = std::bind_front(&grid::daemon::crypt_password_worker::check, worker.get());
   return {};
 }
 
@@ -125,11 +126,11 @@ result<void> replica_setup::apply() {
                           own_workers.admin_passwords, passwords.admin_passwords);
   if (!opened) return opened;
   if (!settings.access.token_file.empty()) {
-    const auto tokens = front_end::read_tokens(settings.access.token_file);
+    const auto tokens = grid::front_end::read_tokens(settings.access.token_file);
     if (!tokens) return fail(tokens.error().code, "Muster.Registry.Http.Tokens: {}", tokens.error().message);
   }
   if (!settings.user_accounts.empty()) {
-    auto accounts = os::load_user_accounts(settings.user_accounts);
+    auto accounts = grid::daemon::load_user_accounts(settings.user_accounts);
     if (!accounts) return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
     host_options.user_accounts = *std::move(accounts);
   }
@@ -140,17 +141,17 @@ result<void> replica_setup::apply() {
     }
     own_workers.arbiter = *std::move(port);
   }
-  if (auto resolved = os::check_hosts(settings); !resolved) return resolved;
-  if (auto usable = os::check_encrypted_key(properties); !usable) return usable;
-  host_options.filters = std::make_shared<ice::registry_filters>(
-      std::make_unique<ice::filter_threads>(ice::filter_threads::limits{}, log));
-  facade = std::make_shared<ice::plugin_facade>(host_options.filters);
-  if (auto offered = ice::offer_facade(properties, facade); !offered) return offered;
+  if (auto resolved = grid::daemon::check_hosts(settings); !resolved) return resolved;
+  if (auto usable = grid::daemon::check_encrypted_key(properties); !usable) return usable;
+  host_options.filters = std::make_shared<grid::ice::registry_filters>(
+      std::make_unique<grid::ice::filter_threads>(grid::ice::filter_threads::limits{}, log));
+  facade = std::make_shared<grid::ice::plugin_facade>(host_options.filters);
+  if (auto offered = grid::ice::offer_facade(properties, facade); !offered) return offered;
   if (settings.http && settings.http->uses_tls) {
     https_files = std::make_unique<net::tls_files>(properties, net::tls_use::https, log);
   }
   // Creating the communicator also reads the TLS certificates and keys, and initializes the plug-ins.
-  auto made = ice::make_communicator(settings, properties, log);
+  auto made = grid::ice::make_communicator(settings, properties, log);
   if (!made) return fail(std::move(made).error());
   communicator = *std::move(made);
   inspections.open(communicator, [this] { process_lifetime.end(/*reason=*/{}); });
@@ -163,13 +164,13 @@ result<void> replica_setup::apply() {
   }
   certificate.use(ice::tls_context_of(communicator));
   if (settings.server_endpoints_require_role) ice::require_role_at(communicator, "IceGrid.Registry.Server");
-  const auto warning = config::check_tls_endpoints(properties);
+  const auto warning = grid::daemon::check_tls_endpoints(properties);
   if (!warning) return fail(warning.error());
   tls_warning = *warning;
   if (!warning->empty()) warnings.push_back(*warning);
   // The permissions verifiers are created here only to check their proxies. An invalid proxy then shows at startup,
   // and not at the first login.
-  const auto verifiers = ice::make_verifiers(communicator, settings, passwords);
+  const auto verifiers = grid::ice::make_verifiers(communicator, settings, passwords);
   return verifiers ? result<void>{} : fail(verifiers.error());
 }
 
@@ -179,44 +180,44 @@ void replica_setup::close_communicator() {
   inspections.close();  // destroys the communicator, because the inspector must release Ice's logger first
 }
 
-result<std::string> replica_storage::save(const replication::save_tail& tail) {
+result<std::string> replica_storage::save(const grid::replication::save_tail& tail) {
   const auto file = directory.path() / tail.suggested_name;
-  if (const auto marked = tail.needs_decision ? os::mark_undecided(file) : result<void>{}; !marked) {
+  if (const auto marked = tail.needs_decision ? grid::replication::mark_undecided(file) : result<void>{}; !marked) {
     return fail(marked.error());
   }
   return os::save_file(file, tail.content).transform([&] { return file.string(); });
 }
 
 result<std::vector<std::string>> replica_storage::find_undecided() {
-  return os::find_undecided_tails(directory.path());
+  return grid::replication::find_undecided_tails(directory.path());
 }
 
-result<std::string> replica_storage::save_database(const registry::backup& data) {
+result<std::string> replica_storage::save_database(const grid::registry::backup& data) {
   return save_beside_database(directory, settings, data);
 }
 
-void replica_storage::mark_stale(bool is_stale) { os::mark_stale(directory.path(), is_stale); }
+void replica_storage::mark_stale(bool is_stale) { grid::replication::mark_stale(directory.path(), is_stale); }
 
 // --- The core ---
 
 result<void> replica_core::open(std::function<void()> on_ready, const own_node& node) {
   auto trusted = open_trust(node);
   if (!trusted) return fail(std::move(trusted).error());
-  auto replication = registry::to_replication_options(settings_);
-  peers_ = ice::replica_transport::make(setup_.communicator,
-                                        {.instance_name = settings_.instance_name,
-                                         .replica_name = settings_.replica_name,
-                                         .locator_is_discovered = settings_.locator.uses_discovery_plugin,
-                                         .discovery_timeout = settings_.replication.discovery_timeout,
-                                         .forward_timeout = settings_.requests.forward_timeout,
-                                         .in_flight_bytes_max = settings_.replication.in_flight_bytes_max,
-                                         .requires_certificate_name = settings_.require_replica_certificate_name,
-                                         .master_names = settings_.master_names,
-                                         .keeps_role = replication.keeps_role,
-                                         .can_bootstrap = replication.can_bootstrap && arbiter() == nullptr},
-                                        log_);
+  auto replication = grid::registry::to_replication_options(settings_);
+  peers_ = grid::ice::replica_transport::make(setup_.communicator,
+                                              {.instance_name = settings_.instance_name,
+                                               .replica_name = settings_.replica_name,
+                                               .locator_is_discovered = settings_.locator.uses_discovery_plugin,
+                                               .search_timeout = settings_.replication.discovery_timeout,
+                                               .forward_timeout = settings_.requests.forward_timeout,
+                                               .in_flight_bytes_max = settings_.replication.in_flight_bytes_max,
+                                               .requires_certificate_name = settings_.require_replica_certificate_name,
+                                               .master_names = settings_.master_names,
+                                               .keeps_role = replication.keeps_role,
+                                               .can_bootstrap = replication.can_bootstrap && arbiter() == nullptr},
+                                              log_);
 
-  auto host = ice::registry_host::make(
+  auto host = grid::ice::registry_host::make(
       setup_.communicator, setup_.host_options, {.background = background_, .log = log_, .metrics = setup_.metrics},
       {.add_servants = {std::bind_front(&replica_core::add_servants, this)},
        .on_ready = std::move(on_ready),
@@ -229,141 +230,145 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
   if (!settings_.replication.bootstraps_alone || arbiter() == nullptr) {
     replication.locators = peers_->configured_locators();
   }
-  auto service = registry::service::make({.instance_name = settings_.instance_name,
-                                          .own_report = host_->endpoints(),
-                                          .dynamic_registration = settings_.dynamic_registration,
-                                          .replication = std::move(replication),
-                                          .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
-                                          .nodes = {.logs_nodes = settings_.trace.node > 0,
-                                                    .logs_servers = settings_.trace.server > 0,
-                                                    .session_timeout = settings_.sessions.node_session_timeout,
-                                                    .replication_timeout = settings_.replication.acknowledge_timeout,
-                                                    .is_migrating = setup_.bridge.has_value()},
-                                          .replica_trace = settings_.trace.replica,
-                                          .observer_queue_max = settings_.sessions.observer_queue_max,
-                                          .services = settings_.services,
-                                          .arbiter_endpoints = arbiter::endpoints_of(settings_.arbiter),
-                                          .accepts_deployments = settings_.accepts_deployments},
-                                         {.strand = strand_,
-                                          .store = *storage_.store,
-                                          .peers = *peers_,
-                                          .tails = storage_,
-                                          .log = log_,
-                                          .metrics = setup_.metrics,
-                                          .listener = *host_,
-                                          .audit = make_audit_sink(),
-                                          .wall_clock_ms = os::wall_clock_ms,
-                                          .prober = &prober_,
-                                          .on_services_changed = [this] { announce_services(); },
-                                          .arbiter = arbiter(),
-                                          .roster = open_roster_file(storage_.directory, log_),
-                                          .trust = *std::move(trusted),
-                                          .on_other_database = node.on_other_database},
-                                         os::entropy_seed());
-  if (!service) return fail(std::move(service).error());
-  service_ = std::move(*service);
-  peers_->attach(*service_);
-  host_->attach(*service_);
-  service_->inspections().attach(std::bind_front(&inspector::inspect_this_process, &setup_.inspections));
-  nodes_.emplace(host_->internal_adapter(), settings_, *service_, log_);
+  auto runtime =
+      grid::registry::replica_runtime::make({.instance_name = settings_.instance_name,
+                                             .own_report = host_->endpoints(),
+                                             .dynamic_registration = settings_.dynamic_registration,
+                                             .replication = std::move(replication),
+                                             .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
+                                             .nodes = {.logs_nodes = settings_.trace.node > 0,
+                                                       .logs_servers = settings_.trace.server > 0,
+                                                       .session_timeout = settings_.sessions.node_session_timeout,
+                                                       .replication_timeout = settings_.replication.acknowledge_timeout,
+                                                       .is_migrating = setup_.bridge.has_value()},
+                                             .replica_trace = settings_.trace.replica,
+                                             .observer_queue_max = settings_.sessions.observer_queue_max,
+                                             .services = settings_.services,
+                                             .arbiter_endpoints = arbiter::endpoints_of(settings_.arbiter),
+                                             .accepts_deployments = settings_.accepts_deployments},
+                                            {.strand = strand_,
+                                             .store = *storage_.store,
+                                             .peers = *peers_,
+                                             .tails = storage_,
+                                             .log = log_,
+                                             .metrics = setup_.metrics,
+                                             .listener = *host_,
+                                             .audit = make_audit_sink(),
+                                             .wall_clock_ms = os::wall_clock_ms,
+                                             .prober = &prober_,
+                                             .on_services_changed = [this] { announce_services(); },
+                                             .arbiter = arbiter(),
+                                             .known_agents = open_known_agents_store(storage_.directory, log_),
+                                             .trust = *std::move(trusted),
+                                             .on_other_database = node.on_other_database},
+                                            os::entropy_seed());
+  if (!runtime) return fail(std::move(runtime).error());
+  runtime_ = std::move(*runtime);
+  peers_->attach(*runtime_);
+  host_->attach(*runtime_);
+  runtime_->inspections().attach(std::bind_front(&inspector::inspect_this_process, &setup_.inspections));
+  nodes_.emplace(host_->internal_adapter(), settings_, *runtime_, log_);
   open_administration();
   return {};
 }
 
-registry::audit_sink replica_core::make_audit_sink() {
+grid::registry::audit_sink replica_core::make_audit_sink() {
   const auto bytes_max = settings_.database.event_log_bytes_max;
   if (bytes_max == 0) return {};
-  os::event_file_writer files{storage_.directory.path(), bytes_max};
-  return std::bind_front(&audit::audit_log::append,
-                         std::make_shared<audit::audit_log>(std::move(files), log_, setup_.metrics));
+  grid::replication::event_file_writer files{storage_.directory.path(), bytes_max};
+  return std::bind_front(&grid::front_end::audit_log::append,
+                         std::make_shared<grid::front_end::audit_log>(std::move(files), log_, setup_.metrics));
 }
 
-result<registry::trust_ports> replica_core::open_trust(const own_node& node) {
-  auto machines = open_kept_file(storage_.directory, "machines", log_);
-  auto revocations = open_kept_file(storage_.directory, "revocations", log_);
+result<grid::registry::trust_ports> replica_core::open_trust(const own_node& node) {
+  auto machines = open_state_store(storage_.directory, "machines", log_);
+  auto revocations = open_state_store(storage_.directory, "revocations", log_);
   // Fail the start if the files of machines or revocations cannot be read, because the replica would accept revoked
   // certificates.
   if (!machines || !revocations) return fail(machines ? revocations.error() : machines.error());
-  registry::trust_ports out{*std::move(machines), *std::move(revocations), node.revoked};
+  grid::registry::trust_ports out{*std::move(machines), *std::move(revocations), node.revoked};
   if (settings_.requires_roles) {
-    const auto gate = ice::install_revocation_gate(setup_.communicator, log_);
-    out.enforce = std::bind_front(&os::revocation_gate::set, gate);
-    out.is_refused = std::bind_front(&os::revocation_gate::is_refused, gate);
+    const auto gate = grid::ice::install_revocation_gate(setup_.communicator, log_);
+    out.enforce = std::bind_front(&grid::daemon::revocation_gate::set, gate);
+    out.is_refused = std::bind_front(&grid::daemon::revocation_gate::is_refused, gate);
   }
   return out;
 }
 
 void replica_core::open_administration() {
-  administration_ = std::make_shared<registry::administration>(
-      settings_, registry::administration::ports{.service = *service_,
-                                                 .log = log_,
-                                                 .wall_clock_ms = os::wall_clock_ms,
-                                                 .make_uuid = [] { return Ice::generateUUID(); },
-                                                 .read_templates = read_default_templates});
+  administration_ = std::make_shared<grid::registry::administration>(
+      settings_, grid::registry::administration::ports{.runtime = *runtime_,
+                                                       .log = log_,
+                                                       .wall_clock_ms = os::wall_clock_ms,
+                                                       .make_uuid = [] { return Ice::generateUUID(); },
+                                                       .read_templates = read_default_templates});
   http_front_end_.emplace(std::bind_front(&replica_core::backend_on, this),
-                          std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
-  peers_->offer_routes(std::bind_front(&front_end::http_front_end::take_forwarded, &*http_front_end_));
-  service_->agents().offer_routes(std::bind_front(&front_end::http_front_end::take_from_agent, &*http_front_end_));
+                          std::bind_front(&grid::ice::replica_transport::forward_route, peers_.get()), log_);
+  peers_->offer_routes(std::bind_front(&grid::front_end::http_front_end::take_forwarded, &*http_front_end_));
+  runtime_->agents().offer_routes(
+      std::bind_front(&grid::front_end::http_front_end::take_from_agent, &*http_front_end_));
 }
 
-api::backend replica_core::backend_on(executor& strand) const {
+grid::front_end::api::backend replica_core::backend_on(executor& strand) const {
   return {settings_,
-          *service_,
+          *runtime_,
           strand,
           administration_,
           os::wall_clock_ms,
-          std::bind_front(audit::read_event_page, storage_.directory.path()),
+          std::bind_front(grid::front_end::read_event_page, storage_.directory.path()),
           setup_.metrics,
           [this] {
-            os::mark_backed_up(storage_.directory.path());
-            setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_.directory.path()));
+            grid::replication::mark_backed_up(storage_.directory.path());
+            setup_.metrics.last_backup_seconds.set(grid::replication::time_of_last_backup(storage_.directory.path()));
           },
-          std::bind_front(&ice::replica_transport::forward_route, peers_.get())};
+          std::bind_front(&grid::ice::replica_transport::forward_route, peers_.get())};
 }
 
-result<void> replica_core::add_servants(const ice::servant_context& adapters) {
+result<void> replica_core::add_servants(const grid::ice::servant_context& adapters) {
   auto passwords = setup_.passwords;
   passwords.locator = adapters.locator;
-  const auto verifiers = ice::make_verifiers(setup_.communicator, settings_, passwords);
+  const auto verifiers = grid::ice::make_verifiers(setup_.communicator, settings_, passwords);
   if (!verifiers) return fail(verifiers.error());
   http_front_end_->set_verifier(to_password_verifier(verifiers->admin));
-  const auto sessions = ice::add_administration(adapters, administration_, *verifiers);
+  const auto sessions = grid::ice::add_administration(adapters, administration_, *verifiers);
   setup_.facade->attach(sessions);
   const auto replica = backend_on(routes_);
-  sessions->offer_api(
-      [this, replica](const registry::requester& caller, api::request asked, const api::responder& done) {
-        const auto posted = routes_.try_post(
-            [=, asked = std::move(asked)] { api::handle(replica, caller, api::right::admin, asked, done); });
-        if (!posted) done(api::to_response(posted.error()));
-      });
+  sessions->offer_api([this, replica](const grid::registry::requester& caller, grid::front_end::api::request asked,
+                                      const grid::front_end::api::responder& done) {
+    const auto posted = routes_.try_post([=, asked = std::move(asked)] {
+      grid::front_end::api::handle(replica, caller, grid::front_end::api::right::admin, asked, done);
+    });
+    if (!posted) done(grid::front_end::api::to_response(posted.error()));
+  });
   return {};
 }
 
-result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
-  const auto view_for = [this](const auto& /*names*/) -> result<std::shared_ptr<const services::view>> {
-    const auto state = service_->current();
+result<std::unique_ptr<grid::front_end::dns::dns_server>> replica_core::listen_for_dns() {
+  const auto view_for = [this](const auto& /*names*/) -> result<std::shared_ptr<const grid::services::view>> {
+    const auto state = runtime_->current();
     if (!state->knows_services) {
       return fail(errc::unavailable, "this replica is still waiting for its nodes to report their services; try again");
     }
-    return std::shared_ptr<const services::view>{state, &state->services};
+    return std::shared_ptr<const grid::services::view>{state, &state->services};
   };
   dns_front_end_.emplace(
       settings_.services,
-      dns::dns_front_end::ports{view_for,
-                                std::bind_front(&registry::on_demand_starter::wake, &service_->on_demand_starter()),
-                                [this] { return service_->current()->is_stale; }});
-  return dns_front_end_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
+      grid::front_end::dns::dns_front_end::ports{
+          view_for, std::bind_front(&grid::registry::on_demand_starter::wake, &runtime_->on_demand_starter()),
+          [this] { return runtime_->current()->is_stale; }});
+  return dns_front_end_->listen(settings_.services.dns,
+                                grid::daemon::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
 }
 
 void replica_core::start() {
   host_->start();
-  service_->start();
+  runtime_->start();
   administration_->rollouts().take_over();
   has_started_ = true;
 }
 
-catalog::encoded_proxy replica_core::publish_current_addresses() {
-  std::packaged_task<catalog::encoded_proxy()> publish{[this] {
+grid::catalog::encoded_proxy replica_core::publish_current_addresses() {
+  std::packaged_task<grid::catalog::encoded_proxy()> publish{[this] {
     host_->publish_current_addresses();
     peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
     return host_->endpoints().published.internal;
@@ -373,9 +378,9 @@ catalog::encoded_proxy replica_core::publish_current_addresses() {
   return published.get();
 }
 
-void replica_core::attach_gateway(gateway::view_sink sink) {
+void replica_core::attach_cluster_bridge(grid::services::cluster_bridge::view_sink sink) {
   strand_.post([this, sink = std::move(sink)] {
-    to_gateway_ = sink;
+    to_cluster_bridge_ = sink;
     announce_services();
   });
 }
@@ -383,7 +388,9 @@ void replica_core::attach_gateway(gateway::view_sink sink) {
 void replica_core::announce_services() {
   if (settings_.http || settings_.services.accepts_agents) http_front_end_->wake();
   if (dns_front_end_) dns_front_end_->wake();
-  if (const auto state = service_->current(); to_gateway_ && state->knows_services) to_gateway_(state->services);
+  if (const auto state = runtime_->current(); to_cluster_bridge_ && state->knows_services) {
+    to_cluster_bridge_(state->services);
+  }
 }
 
 void replica_core::pass_role_on() {
@@ -391,7 +398,7 @@ void replica_core::pass_role_on() {
   await_stop_step(
       [this](const std::function<void()>& done) {
         // Try twice, because the first slave that is chosen may have just failed.
-        service_->roles().hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
+        runtime_->roles().hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
           if (!outcome) {
             log_.write(event{severity::warning, "handover_failed"}.with(
                 "message", "the master stops without a completed switchover: " + outcome.error().message));
@@ -407,10 +414,10 @@ replica_core::~replica_core() {
   routes_.stop();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
   // waiting client, whose connection is about to close too.
-  if (has_started_) service_->allocation_service().stop();
+  if (has_started_) runtime_->allocation_service().stop();
   if (host_) host_->close();
   if (setup_.bridge) setup_.bridge->stop();
-  if (has_started_) await_stop_step(std::bind_front(&registry::service::stop, service_.get()), log_);
+  if (has_started_) await_stop_step(std::bind_front(&grid::registry::replica_runtime::stop, runtime_.get()), log_);
   if (peers_) peers_->close();
   background_.stop();
   // Destroy the communicator while the strand still runs, because Ice's callbacks post to the strand.
@@ -420,7 +427,7 @@ replica_core::~replica_core() {
 
 // --- The front ends ---
 
-result<void> replica_front_ends::open(os::http_routes pages) {
+result<void> replica_front_ends::open(grid::daemon::http_routes pages) {
   if (auto opened = open_http(std::move(pages)); !opened) return opened;
   if (!setup_.settings.services.dns.host.empty()) {
     auto server = core_.listen_for_dns();
@@ -433,7 +440,7 @@ result<void> replica_front_ends::open(os::http_routes pages) {
   return {};
 }
 
-result<void> replica_front_ends::open_http(os::http_routes pages) {
+result<void> replica_front_ends::open_http(grid::daemon::http_routes pages) {
   const auto& http = setup_.settings.http;
   if (!http) return {};
   auto* certificate = http->uses_tls ? ice::tls_context_of(setup_.communicator) : nullptr;
@@ -442,12 +449,12 @@ result<void> replica_front_ends::open_http(os::http_routes pages) {
         errc::invalid_argument,
         "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded; set Ice.Plugin.IceSSL=IceSSL:createIceSSL");
   }
-  auto server = os::http_server::start({.host = http->host,
-                                        .port = http->port,
-                                        .certificate = certificate,
-                                        .log = os::full_port_log{"Muster.Registry.Http.Endpoint", &setup_.log}},
-                                       std::move(pages),
-                                       std::bind_front(&front_end::http_front_end::take, &core_.http_front_end()));
+  auto server = grid::daemon::http_server::start(
+      {.host = http->host,
+       .port = http->port,
+       .certificate = certificate,
+       .log = grid::daemon::full_port_log{"Muster.Registry.Http.Endpoint", &setup_.log}},
+      std::move(pages), std::bind_front(&grid::front_end::http_front_end::take, &core_.http_front_end()));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   if (!https_files_) return {};
@@ -463,19 +470,19 @@ result<void> replica_front_ends::renew_https_certificate(const net::tls_context&
 }
 
 void replica_front_ends::start() {
-  auto& service = core_.service();
-  if (http_) report(service, &registry::replica_report::url, http_url(*setup_.settings.http, http_->port()));
+  auto& runtime = core_.runtime();
+  if (http_) report(runtime, &grid::registry::replica_report::url, http_url(*setup_.settings.http, http_->port()));
   if (!cluster_) return;
-  core_.attach_gateway(
-      cluster_->start_gateway(std::bind_front(&registry::publisher::set_cluster, &service.publisher()),
-                              std::bind_front(&registry::on_demand_starter::wake, &service.on_demand_starter())));
+  core_.attach_cluster_bridge(cluster_->start_cluster_bridge(
+      std::bind_front(&grid::registry::publisher::set_cluster, &runtime.publisher()),
+      std::bind_front(&grid::registry::on_demand_starter::wake, &runtime.on_demand_starter())));
 }
 
 // --- The process ---
 
-result<void> registry_process::hold_clients_for_icegrid(const os::data_directory& directory) {
+result<void> registry_process::hold_clients_for_icegrid(const grid::replication::data_directory& directory) {
   if (!setup_.bridge) return {};
-  const auto file = ice::first_contact_file(directory.path());
+  const auto file = grid::ice::first_contact_file(directory.path());
   std::error_code ignored;
   const bool is_new = !std::filesystem::exists(directory.database_file(), ignored);
   if (auto saved = is_new ? file.save({}) : result<void>{}; !saved) return saved;
@@ -484,7 +491,7 @@ result<void> registry_process::hold_clients_for_icegrid(const os::data_directory
 }
 
 result<void> registry_process::open_storage() {
-  auto directory = os::data_directory::acquire(setup_.settings.database.path);
+  auto directory = grid::replication::data_directory::acquire(setup_.settings.database.path);
   if (!directory) {
     const auto& cause = directory.error();
     return fail(cause.code, "IceGrid.Registry.LMDB.Path={}: {}", setup_.settings.database.path, cause.message);
@@ -510,12 +517,13 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto opened = core.open(on_serving, node_.value_or(own_node{})); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
   auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
-  auto import = ice::icegrid_sync::start(storage_->directory.path(), setup_.properties, bridge, core.service(),
-                                         core.host(), setup_.log);
+  auto import = grid::ice::icegrid_sync::start(storage_->directory.path(), setup_.properties, bridge, core.runtime(),
+                                               core.host(), setup_.log);
   if (!import) return fail(import.error());
   import_ = *std::move(import);
   if (auto opened = front_ends.open(pages()); !opened) return opened;
-  return ice::open_process_administration(setup_.communicator, [this] { setup_.process_lifetime.end(/*reason=*/{}); });
+  return grid::ice::open_process_administration(setup_.communicator,
+                                                [this] { setup_.process_lifetime.end(/*reason=*/{}); });
 }
 
 void registry_process::start() {
@@ -523,29 +531,31 @@ void registry_process::start() {
     setup_.log.write(event{severity::warning, "configuration_warning"}.with("message", warning));
   }
   if (has_lost_database()) {
-    setup_.log.write(event{severity::error, "database_awaited"}.with("message", core_->service().current()->trouble));
+    setup_.log.write(
+        event{severity::error, "database_awaited"}.with("message", core_->runtime().current()->status_message));
   }
   core_->start();
-  auto& service = core_->service();
-  stall_.emplace(service, core_->arbiter(), setup_.settings.replication.takeover_timeout / 5);
+  auto& runtime = core_->runtime();
+  stall_.emplace(runtime, core_->arbiter(), setup_.settings.replication.takeover_timeout / 5);
   front_ends_->start();
-  condition_.emplace(probes::condition_watch::subjects{{storage_->directory.path()},
-                                                       [this] { return to_warning(setup_.certificate.status()); },
-                                                       [this] { return map_warning(); },
-                                                       [this] {
-                                                         setup_.metrics.last_backup_seconds.set(
-                                                             os::time_of_last_backup(storage_->directory.path()));
-                                                         prefetch_hosts_of_replicas(*core_->service().current());
-                                                       }},
-                     std::bind_front(&registry::service::set_condition, &service));
+  condition_.emplace(
+      grid::registry::probes::condition_watch::subjects{
+          {storage_->directory.path()},
+          [this] { return to_warning(setup_.certificate.status()); },
+          [this] { return map_warning(); },
+          [this] {
+            setup_.metrics.last_backup_seconds.set(grid::replication::time_of_last_backup(storage_->directory.path()));
+            prefetch_hosts_of_replicas(*core_->runtime().current());
+          }},
+      std::bind_front(&grid::registry::replica_runtime::set_condition, &runtime));
   reachability_.emplace(
-      setup_.communicator, setup_.settings, std::bind_front(&registry::service::current, &service),
-      [&service](auto found) { report(service, &registry::replica_report::unreachable, std::move(found)); });
+      setup_.communicator, setup_.settings, std::bind_front(&grid::registry::replica_runtime::current, &runtime),
+      [&runtime](auto found) { report(runtime, &grid::registry::replica_report::unreachable, std::move(found)); });
   waits_.emplace([this] { return health(); }, setup_.log);
-  address_.emplace(
-      core_->host().endpoints().published.internal,
-      probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),
-                                   std::bind_front(&registry::publisher::set_lost_address, &service.publisher())});
+  address_.emplace(core_->host().endpoints().published.internal,
+                   grid::registry::probes::address_watch::ports{
+                       std::bind_front(&replica_core::publish_current_addresses, &*core_),
+                       std::bind_front(&grid::registry::publisher::set_lost_address, &runtime.publisher())});
 }
 
 registry_process::~registry_process() {
@@ -554,37 +564,43 @@ registry_process::~registry_process() {
   if (core_) core_->pass_role_on();
 }
 
-node_protocol::disk_warning registry_process::map_warning() const {
+grid::node::protocol::disk_warning registry_process::map_warning() const {
   const auto usage = storage_->store->current_usage();
   const auto percent =
       usage.used_bytes * 100 / std::max<std::uint64_t>(usage.map_limit_bytes - usage.reserved_bytes, 1);
   if (percent < setup_.settings.database.map_warn_percent) return {};
-  return {node_protocol::disk_fault::filling, fmt::format("the database has reached {}% of its size limit", percent)};
+  return {grid::node::protocol::disk_fault::filling,
+          fmt::format("the database has reached {}% of its size limit", percent)};
 }
 
-os::http_routes registry_process::pages() {
+grid::daemon::http_routes registry_process::pages() {
   auto out = console_pages();
   out["/metrics"] = [this] {
-    return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
+    return grid::daemon::http_response{200, std::string{grid::daemon::metrics::prometheus_content_type},
+                                       metrics_text()};
   };
-  out["/health"] = [this] { return os::to_http(health()); };
+  out["/health"] = [this] { return grid::daemon::to_http(health()); };
   out["/health?writable"] = [this] {
-    auto answer = os::to_http(health());
-    if (!core_->service().current()->is_writable()) answer.status = 503;
+    auto answer = grid::daemon::to_http(health());
+    if (!core_->runtime().current()->is_writable()) answer.status = 503;
     return answer;
   };
   return out;
 }
 
-os::health registry_process::health() const {
-  auto out = to_health(*core_->service().current(), core_->host().is_open(), setup_.settings.replica_name);
+grid::daemon::health registry_process::health() const {
+  auto out = to_health(*core_->runtime().current(), core_->host().is_open(), setup_.settings.replica_name);
   const auto certificate = setup_.certificate.status();
   if (certificate.found == cluster::certificate_status::verdict::lapsed &&
-      config::has_only_tls(setup_.properties, setup_.settings.endpoints.client)) {
+      grid::daemon::has_only_tls(setup_.properties, setup_.settings.endpoints.client)) {
     out.is_serving = false;
   }
-  if (out.trouble.empty() && setup_.bridge && !core_->host().is_open()) out.trouble = setup_.bridge->trouble();
-  if (out.trouble.empty()) out.trouble = certificate.is_usable() ? setup_.tls_warning : certificate.message;
+  if (out.status_message.empty() && setup_.bridge && !core_->host().is_open()) {
+    out.status_message = setup_.bridge->status_message();
+  }
+  if (out.status_message.empty()) {
+    out.status_message = certificate.is_usable() ? setup_.tls_warning : certificate.message;
+  }
   return out;
 }
 
@@ -593,13 +609,13 @@ std::string registry_process::metrics_text() {
   setup_.metrics.map_used_bytes.set_count(usage.used_bytes);
   setup_.metrics.map_bytes.set_count(usage.map_bytes);
   setup_.metrics.map_limit_bytes.set_count(usage.map_limit_bytes);
-  const auto state = core_->service().current();
-  metrics::registry_metrics::counts by_kind;
-  for (const auto kind : problems::kind_names) by_kind[kind] = 0;
+  const auto state = core_->runtime().current();
+  grid::daemon::metrics::registry_metrics::counts by_kind;
+  for (const auto kind : grid::services::problems::kind_names) by_kind[kind] = 0;
   for (const auto& problem : state->problems) ++by_kind[to_string(problem.kind)];
-  setup_.metrics.set_problems_and_servers(std::move(by_kind), api::count_servers(*state));
-  setup_.metrics.set_server_metrics(api::metrics_of_servers(*state));
-  return metrics::to_prometheus_text(setup_.metrics, MUSTER_VERSION);
+  setup_.metrics.set_problems_and_servers(std::move(by_kind), grid::front_end::api::count_servers(*state));
+  setup_.metrics.set_server_metrics(grid::front_end::api::metrics_of_servers(*state));
+  return grid::daemon::metrics::to_prometheus_text(setup_.metrics, MUSTER_VERSION);
 }
 
 std::string registry_process::locator() const {
@@ -609,13 +625,13 @@ std::string registry_process::locator() const {
 }
 
 bool registry_process::has_peers(std::string_view own_node) const {
-  const auto state = core_->service().current();
+  const auto state = core_->runtime().current();
   const auto& nodes = state->nodes.nodes;
   return state->replicas->replicas.size() > 1 || nodes.size() > (nodes.find(own_node) != nullptr ? 1U : 0U);
 }
 
 bool registry_process::awaits_first_token() const {
-  return front_end::needs_first_token(*core_->service().current(), setup_.settings.access.first_token_file);
+  return grid::front_end::needs_first_token(*core_->runtime().current(), setup_.settings.access.first_token_file);
 }
 
 }  // namespace muster::apps

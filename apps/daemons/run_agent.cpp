@@ -27,7 +27,7 @@ constexpr mode_t data_folder_mode = 0755;
 /// Creates the agent's data directory. With --dev the directory is temporary, and the destructor removes it.
 class data_folder {
  public:
-  explicit data_folder(config::agent_options& options) : options_{options} {
+  explicit data_folder(agent_options& options) : options_{options} {
     std::error_code ignored;
     if (options.is_dev) options.data = std::filesystem::temp_directory_path(ignored) / "muster-dev-XXXXXX";
   }
@@ -54,7 +54,7 @@ class data_folder {
   }
 
  private:
-  config::agent_options& options_;
+  agent_options& options_;
   bool is_temporary_{false};
 };
 
@@ -69,7 +69,7 @@ std::string escaped_value(std::string_view value) {
   return out;
 }
 
-result<agent_plan> await_plan(std::string_view program, const config::agent_command_line& line) {
+result<agent_plan> await_plan(std::string_view program, const agent_command_line& line) {
   const auto& given = line.options;
   const bool may_wait = !given.prints_config && (given.is_insecure || !given.tls.empty());
   if (!may_wait) return plan_agent(line);
@@ -95,7 +95,7 @@ void ignore_exported_locator(std::string_view program, property_arguments& argum
 
 /// Warns of options that have no effect, for example because a property overrides them. `own` has the properties
 /// derived from the options, and `given` has the user's explicit properties, which take precedence.
-void warn_of_unused_agent_options(const config::agent_command_line& line, const config::property_map& own,
+void warn_of_unused_agent_options(const agent_command_line& line, const config::property_map& own,
                                   const config::property_map& given) {
   const auto& options = line.options;
   const auto check = [&](bool is_typed, const char* option, const std::string& property) {
@@ -119,8 +119,7 @@ void warn_of_unused_agent_options(const config::agent_command_line& line, const 
 }
 
 /// Adapts the plan to what earlier starts have left in the data directory: the spent recovery options, and the name.
-result<void> consider_stored_data(agent_plan& plan, config::agent_command_line& line,
-                                  const config::property_map& given) {
+result<void> consider_stored_data(agent_plan& plan, agent_command_line& line, const config::property_map& given) {
   auto& options = plan.options;
   const auto path_of = [&](const std::string& property, const char* folder) {
     return given.contains(property) ? given.at(property) : options.data + folder;
@@ -140,15 +139,15 @@ result<void> consider_stored_data(agent_plan& plan, config::agent_command_line& 
 
 }  // namespace
 
-int run_agent(std::string_view program, const std::vector<std::string>& arguments) {
+int run_agent_daemon(std::string_view program, const std::vector<std::string>& arguments) {
   defer_reload_signals();
-  auto line = config::parse_agent_command_line(program, arguments);
+  auto line = parse_agent_command_line(program, arguments);
   if (!line) return fail_start(program, line.error());
-  using action = config::agent_command_line::action;
+  using action = agent_command_line::action;
   switch (line->requested) {
-    case action::show_help: fmt::print("{}", config::agent_help(program)); return 0;
+    case action::show_help: fmt::print("{}", agent_help(program)); return 0;
     case action::show_version: print_version(program); return 0;
-    case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
+    case action::list_properties: fmt::print("{}", grid::daemon::node_property_reference()); return 0;
     case action::run: break;
   }
   // Imply --force with --dev, so that a development agent never joins a real grid and copies its data.
@@ -167,19 +166,20 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   if (line->options.is_dev) ignore_exported_locator(program, line->properties);
   line->start.warns_of_security = false;  // the startup banner already has the security warnings
   const auto load = [&](agent_plan& adapted) {
-    return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start, [&](const auto& given) {
-      const auto considered =
-          consider_properties(adapted, given).and_then([&] { return consider_stored_data(adapted, *line, given); });
-      return considered.transform([&] {
-        auto own = properties_of(adapted, given);
-        warn_of_unused_agent_options(*line, own, given);
-        return own;
-      });
-    });
+    return load_daemon_configuration(
+        line->properties, grid::daemon::daemon_kind::node, line->start, [&](const auto& given) {
+          const auto considered =
+              consider_properties(adapted, given).and_then([&] { return consider_stored_data(adapted, *line, given); });
+          return considered.transform([&] {
+            auto own = properties_of(adapted, given);
+            warn_of_unused_agent_options(*line, own, given);
+            return own;
+          });
+        });
   };
   const auto loaded = load(*plan);
   if (!loaded) return fail_start(program, loaded.error());
-  auto parsed = config::read_node_settings(loaded->properties, line->start);
+  auto parsed = grid::daemon::read_node_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
   if (!plan->name_warning.empty()) parsed->warnings.push_back(plan->name_warning);
   if (plan->options.prints_config) {

@@ -7,7 +7,7 @@
 /// What the manual says about one command, and its three forms: help, manual page and reference.
 ///
 /// Prose is plain text, in which a line feed separates paragraphs and backticks enclose code.
-namespace muster::config {
+namespace muster::apps {
 
 /// A row of a list, such as an option with its meaning.
 struct page_entry {
@@ -45,4 +45,4 @@ struct command_page {
 /// The reference of all commands, in Markdown.
 [[nodiscard]] std::string reference_page(const std::vector<command_page>& pages);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -19,7 +19,7 @@
 #include "muster/base/overloaded.hpp"
 #include "muster/base/trim.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using ::testing::ElementsAre;
@@ -217,4 +217,4 @@ muster a \e
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

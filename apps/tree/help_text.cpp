@@ -8,7 +8,7 @@
 #include "apps/tree/command_page.hpp"
 #include "apps/tree/prose.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr std::size_t terminal_columns = 80;
@@ -68,4 +68,4 @@ std::string help_text(const command_page& page) {
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -7,7 +7,7 @@
 #include "apps/tree/command_page.hpp"
 #include "apps/tree/prose.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 /// Escapes one line for roff. Its hyphens and quotes stay ASCII, so that a reader can paste them into a shell.
@@ -71,4 +71,4 @@ std::string man_page(const command_page& page, std::string_view version) {
   return out + ".SH SEE ALSO\n" + roff_line(fmt::to_string(fmt::join(links, ", ")));
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

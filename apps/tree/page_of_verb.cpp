@@ -7,7 +7,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 /// Formats an option or argument as the help lists it, such as "-r, --replica REPLICA" or "FILE...".
@@ -126,4 +126,4 @@ std::vector<command_page> pages_of(const verb_parser& verb) {
   return pages;
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -6,7 +6,7 @@
 
 #include "muster/base/trim.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 bool is_code_word(std::string_view word) {
@@ -61,4 +61,4 @@ std::string with_code_marked(std::string_view paragraph) {
   return fmt::to_string(fmt::join(words, " "));
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace muster::config {
+namespace muster::apps {
 
 /// The parts of a text between the separators, including empty ones. An empty text has none.
 [[nodiscard]] std::vector<std::string> split_at(char separator, std::string_view text);
@@ -18,4 +18,4 @@ namespace muster::config {
 /// Puts backticks around the words that can only be code: options, properties, paths, variables and patterns.
 [[nodiscard]] std::string with_code_marked(std::string_view paragraph);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -9,7 +9,7 @@
 #include "apps/tree/prose.hpp"
 #include "muster/base/ascii.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr std::size_t markdown_columns = 120;
@@ -134,4 +134,4 @@ std::string reference_page(const std::vector<command_page>& pages) {
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -11,7 +11,7 @@
 #include "muster/base/edit_distance.hpp"
 #include "muster/base/trim.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 /// Synonyms for "did you mean" suggestions. Each row has words that Muster and other tools use for the same thing.
@@ -70,4 +70,4 @@ std::string did_you_mean(std::vector<std::string> choices) {
   return fmt::format("did you mean {}{}{}?", fmt::join(choices, ", "), choices.empty() ? "" : " or ", last);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

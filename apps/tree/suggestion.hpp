@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-namespace muster::config {
+namespace muster::apps {
 
 /// The names that the user may have meant by `word`, in their given order. These are the name itself, or else its
 /// synonyms (`list` for `ls`), or else the nearest names by spelling. The result is empty if none is near.
@@ -13,4 +13,4 @@ namespace muster::config {
 /// Formats a suggestion such as "did you mean a, b or c?". `choices` must not be empty.
 [[nodiscard]] std::string did_you_mean(std::vector<std::string> choices);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -6,7 +6,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/suggestion.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 /// Returns the full names, in backticks, of the verbs whose name or alias resembles `word`.
@@ -88,4 +88,4 @@ result<std::string> verb_parser::read(std::span<const std::string> arguments) {
   return status.transform([] { return std::string{}; });
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -14,7 +14,7 @@
 #include "apps/tree/command_page.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 /// What a command's page says beyond its verbs and options. `{program}` stands for the command's full name.
 struct verb_manual {
@@ -146,4 +146,4 @@ template <typename Parsed>
   }
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

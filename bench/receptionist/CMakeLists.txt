@@ -40,4 +40,5 @@ endif()
 pkg_check_modules(GRPC QUIET IMPORTED_TARGET grpc++ protobuf)
 if(GRPC_FOUND)
   muster_bench_peer(bench-grpc peers/grpc.cpp PkgConfig::GRPC)
+  target_compile_options(bench-grpc PRIVATE -Wno-cpp) # Debian's Abseil includes <ciso646>, which C++20 has removed
 endif()

@@ -3,26 +3,15 @@
 #include <atomic>
 #include <chrono>
 #include <deque>
-#include <functional>
-#include <stdexcept>
-#include <thread>
 
 #include "bench/interleaved.hpp"
+#include "bench/poll_until.hpp"
 #include "bench/receptionist/muster_node.hpp"
 #include "bench/receptionist/sides.hpp"
 #include "muster/cluster/core/node_core.hpp"
 #include "muster/cluster/node.hpp"
 
 namespace muster::bench {
-
-inline void poll_until(const std::function<bool()>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error{"gave up waiting after one minute"};
-    // tidy: allow, because this is the pause between two checks of a condition.
-    std::this_thread::sleep_for(std::chrono::microseconds{100});
-  }
-}
 
 /// A cluster whose nodes all run in this process and talk over loopback. Its actors count their messages in `received`.
 struct counting_cluster {

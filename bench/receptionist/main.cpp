@@ -35,7 +35,6 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"remote-tls", "round trips and a stream of messages between two processes, with mutual TLS", measure_remote_tls},
       {"local-actors", "ten workloads, asks, latency and spawning within a process, compared with CAF and SObjectizer",
        measure_local_actors},
-      {"growth", "the time per open ask, child, watcher and timer, with 20,000 and 200,000", measure_growth},
       {"threads", "threads of an idle node beyond its pool", measure_threads},
       {"reads", "lookup and find of a key with 100 remote actors", measure_reads},
       {"throughput", "register and deregister on one node, acknowledged", measure_throughput},

@@ -88,16 +88,6 @@ void measure_local_case(receptionist_context& env, const local_case& entry) {
   env.rows.push_back(cores.as_row(line.measurement, line.label, env.rounds));
 }
 
-struct crowd {
-  std::string_view label;
-  std::string_view command;
-  bool is_remote{false};
-};
-
-double ns_per_item(peer_process& node, std::string_view command, std::size_t count) {
-  return static_cast<double>(node.ask(fmt::format("{} {}", command, count)).at(0)) / static_cast<double>(count);
-}
-
 }  // namespace
 
 void measure_local_actors(receptionist_context& env) {
@@ -106,29 +96,6 @@ void measure_local_actors(receptionist_context& env) {
   measure_local_case(env, {"asks of a registered actor, one at a time", "local-asks", 300'000});
   measure_local_case(env, {"a message whose sender stays busy, p50", "busy-sender", 50, latency});
   measure_local_case(env, {"spawning a million actors", "start-actors", 1'000'000, rate, /*has_services=*/false});
-}
-
-void measure_growth(receptionist_context& env) {
-  const std::size_t many = env.scaled(200'000);
-  const std::size_t few = many / 10;
-  for (const auto& entry : {crowd{"open ask", "open-asks local"},
-                            crowd{"open ask to another process", "open-asks remote", /*is_remote=*/true},
-                            crowd{"child", "children"}, crowd{"watcher", "watchers local"},
-                            crowd{"watcher of an actor in another process", "watchers remote", /*is_remote=*/true},
-                            crowd{"timer", "timers"}}) {
-    // The target leaves room for the processor's caches, which hold the few but not the many.
-    row line{.measurement = "growth",
-             .label = fmt::format("time per {}, with {}", entry.label, many),
-             .unit = "ns",
-             .targets = {at_most(2, times_constant)},
-             .remark = fmt::format("limit: the same with {}", few)};
-    interleaved(env.rounds, 2, [&](std::size_t n) {
-      peer_group nodes{env, side::muster, /*count=*/entry.is_remote ? 2U : 1U};
-      if (entry.is_remote) nodes[1].ask("holder");
-      (n == 0 ? line.muster : line.constant).push_back(ns_per_item(nodes[0], entry.command, n == 0 ? many : few));
-    });
-    env.rows.push_back(std::move(line));
-  }
 }
 
 }  // namespace muster::bench

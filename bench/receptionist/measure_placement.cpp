@@ -1,8 +1,7 @@
-#include <malloc.h>
-
 #include <set>
 #include <thread>
 
+#include "bench/heap_in_use.hpp"
 #include "bench/receptionist/counting_cluster.hpp"
 #include "bench/receptionist/followed_keys.hpp"
 #include "bench/receptionist/measures.hpp"
@@ -42,10 +41,6 @@ entities<work> start_carts(counting_cluster& group) {
 }
 
 double bytes_per_entity(std::size_t count) {
-  const auto heap_bytes = [] {
-    const auto info = ::mallinfo2();
-    return static_cast<double>(info.uordblks + info.hblkhd);
-  };
   counting_cluster group{4};
   const auto carts = start_carts(group);
   const auto actor_count = [&] {
@@ -53,13 +48,13 @@ double bytes_per_entity(std::size_t count) {
     for (muster_node& member : group.nodes) sum += member.system().actor_count();
     return static_cast<double>(sum);
   };
-  const double bytes_before = heap_bytes();
+  const double bytes_before = heap_in_use();
   const double actors_before = actor_count();
   for (std::size_t key = 1; key <= count; ++key) {
     carts.tell(std::to_string(key), {});
     if (key % 1000 == 0) poll_until([&] { return group.received == key; });
   }
-  return (heap_bytes() - bytes_before) / (actor_count() - actors_before);
+  return (heap_in_use() - bytes_before) / (actor_count() - actors_before);
 }
 
 double failover_ms(receptionist_context& env, bool keep_majority) {

@@ -13,6 +13,7 @@
 
 #include "bench/receptionist/measures.hpp"
 #include "muster/base/prng.hpp"
+#include "muster/cluster/identity.hpp"
 #include "muster/gossip/replicator.hpp"
 #include "muster/receptionist/listing_table.hpp"
 
@@ -20,8 +21,7 @@ namespace muster::bench {
 
 namespace {
 
-using muster::receptionist::directory_update;
-using muster::receptionist::reachability;
+using muster::cluster::registration_update;
 
 /// Tracks the longest turn, in milliseconds.
 class turn_timer {
@@ -49,9 +49,9 @@ std::string key_of(std::size_t number) { return fmt::format("lost-{:011}", numbe
 
 gossip::entry actor_entry() { return {gossip::shared_text{"/user/a"}, /*incarnation=*/7, gossip::shared_text{"t"}}; }
 
-double longest_turn_ms(muster::receptionist::listing_table& table, directory_update update) {
+double longest_turn_ms(muster::receptionist::listing_table& table, registration_update update) {
   constexpr std::size_t turn_changes_max = 1024;  // the same as in receptionist_actor.cpp
-  muster::receptionist::listing_table::pending_update pending{std::move(update)};
+  muster::receptionist::listing_table::pending_update pending{{.registrations = std::move(update)}};
   turn_timer timer;
   for (bool is_done = false; !is_done || table.has_changes();) {
     timer.time([&] {
@@ -64,6 +64,7 @@ double longest_turn_ms(muster::receptionist::listing_table& table, directory_upd
 
 std::vector<double> time_receptionist_turns(std::size_t count) {
   const auto leaver_origin = gossip::make_origin("n2", /*incarnation_number=*/1);
+  const actor_node leaver = muster::cluster::to_node(leaver_origin);
   muster::receptionist::listing_table table{
       {}, std::make_shared<muster::receptionist::snapshot_table>(), gossip::node_id{"n1"}, {}};
   for (std::size_t i = 0; i < 100; ++i) {
@@ -75,11 +76,10 @@ std::vector<double> time_receptionist_turns(std::size_t count) {
     changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), /*vanished=*/false});
   }
   std::vector<double> times_ms{longest_turn_ms(table, {.changes = changes})};
-  times_ms.push_back(
-      longest_turn_ms(table, {.reachability_changes = {{leaver_origin, reachability::state::unreachable}}}));
+  times_ms.push_back(longest_turn_ms(table, {.nodes = {{leaver, registration_update::reach::unreachable}}}));
   for (auto& change : changes) change.vanished = true;
-  times_ms.push_back(longest_turn_ms(
-      table, {.changes = std::move(changes), .reachability_changes = {{leaver_origin, reachability::state::gone}}}));
+  times_ms.push_back(
+      longest_turn_ms(table, {.changes = std::move(changes), .nodes = {{leaver, registration_update::reach::gone}}}));
   return times_ms;
 }
 

@@ -30,7 +30,6 @@ void measure_remote_tls(receptionist_context& env);
 void measure_threads(receptionist_context& env);
 // measure_actors.cpp
 void measure_local_actors(receptionist_context& env);
-void measure_growth(receptionist_context& env);
 // measure_workloads.cpp
 void measure_workloads(receptionist_context& env);  ///< a part of `measure_local_actors`
 // measure_reads.cpp

@@ -13,7 +13,6 @@
 
 #include <fmt/format.h>
 
-#include "bench/receptionist/crowds.hpp"
 #include "bench/receptionist/first_message.hpp"
 #include "bench/receptionist/local_actors.hpp"
 #include "bench/receptionist/remote_messages.hpp"
@@ -161,25 +160,11 @@ muster_peer::muster_peer(muster_node& node) : node_{node}, followed_{std::make_s
 
 void muster_peer::add_actor_commands() {
   const auto count_in = [](const words& args) { return static_cast<std::size_t>(std::stoull(args.back())); };
-  const auto add_timed = [&](const std::string& name, auto* workload) {
-    commands_[name] = [=, this](const words& args) { return numbers{workload(node_.system(), count_in(args))}; };
-  };
-  const auto add_timed_with_holder = [&](const std::string& name, auto* workload) {
-    commands_[name] = [=, this](const words& args) {
-      const auto holder = args.at(1) == "remote" ? await_holder(node_) : spawn_holder(node_.system());
-      return numbers{workload(node_.system(), holder, count_in(args))};
-    };
-  };
   for (const auto kind : {service_actors::registered, service_actors::plain}) {
     commands_[kind == service_actors::plain ? "plain" : "registered"] = [=, this](const words& args) {
       return numbers{run_local_case(node_, args.at(1), count_in(args), kind)};
     };
   }
-  add_timed("children", time_children);
-  add_timed("timers", time_timers);
-  add_timed_with_holder("open-asks", time_open_asks);
-  add_timed_with_holder("watchers", time_watchers);
-  commands_["holder"] = [this](const words&) { return register_holder(node_), numbers{}; };
   commands_["asks"] = [=, this](const words& args) {
     const auto totals = time_remote_asks(node_, count_in(args));
     return numbers{totals.elapsed_ns, totals.tcp_segments};

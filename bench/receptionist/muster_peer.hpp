@@ -42,12 +42,6 @@ namespace muster::bench {
 ///                        `busy-sender` (local_cases.hpp)
 ///     plain CASE N       the same without registering (muster only)
 ///     version            returns the release of Erlang/OTP (pg only)
-///     holder             registers an actor for the next two commands of another node (crowds.hpp, muster only)
-///     open-asks WHERE N  opens N asks to a holder that is `local` or `remote`, and then has them answered; returns
-///                        nanoseconds, as do the next three (muster only)
-///     watchers WHERE N   lets N actors watch such a holder, and stops it (muster only)
-///     children N         lets an actor spawn N children and stop (muster only)
-///     timers N           lets an actor set N timers and cancel them (muster only)
 ///     settle             releases free heap memory to the operating system
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)

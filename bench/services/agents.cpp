@@ -30,7 +30,7 @@
 namespace muster::bench {
 namespace {
 
-using node_protocol::link_id;
+using grid::node::protocol::link_id;
 
 constexpr auto instance_name = "IceGrid";
 constexpr std::size_t followed_services = 2;
@@ -60,21 +60,21 @@ void print_warnings(const std::vector<event>& events) {
 
 std::string name_of(std::size_t agent) { return fmt::format("agent{}", agent); }
 
-catalog::host host_of(std::size_t agent) {
+grid::catalog::host host_of(std::size_t agent) {
   return {.name = name_of(agent),
           .address = fmt::format("10.0.{}.{}", agent / 250, agent % 250 + 1),
           .id = os::random_uuid().str(),
-          .role = catalog::host_role::agent};
+          .role = grid::catalog::host_role::agent};
 }
 
-agents::stored_services instances_of(std::size_t agent, const fleet_size& size) {
-  agents::stored_services out;
+grid::services::agents::stored_services instances_of(std::size_t agent, const fleet_size& size) {
+  grid::services::agents::stored_services out;
   for (std::size_t number = 0; number < size.instances_per_agent; ++number) {
     const auto id = fmt::format("i{}", number);
     const auto service = fmt::format("s{}", (agent * size.instances_per_agent + number) % size.services);
-    const catalog::service_check check{
+    const grid::catalog::service_check check{
         {.id = "service:" + id, .name = fmt::format("Service '{}' check", service), .interval_ms = ttl_ms},
-        {.status = catalog::health::passing, .is_initial = false}};
+        {.status = grid::catalog::health::passing, .is_initial = false}};
     out.records.push_back(
         {.instance = {.name = service, .port = 8080, .id = id, .tags = {"http", "v1"}}, .checks = {check}});
   }
@@ -84,7 +84,8 @@ agents::stored_services instances_of(std::size_t agent, const fleet_size& size) 
 /// The cores of one agent.
 struct machine {
   machine(std::size_t number, const fleet_size& size, prng& random, instant now)
-      : node{{.facts = os::machine_facts(name_of(number), "/var/lib/muster-agent/node", /*processor_sockets=*/1),
+      : node{{.facts = grid::node::processes::machine_facts(name_of(number), "/var/lib/muster-agent/node",
+                                                            /*processor_sockets=*/1),
               .incarnation = os::random_uuid(),
               .is_agent = true},
              /*directories=*/{},
@@ -99,8 +100,8 @@ struct machine {
     }
   }
 
-  grid_node::node node;
-  agents::agent agent;
+  grid::node::node node;
+  grid::services::agents::agent agent;
   os::strand::timer timer{};
   std::size_t received_topics{0};
 };
@@ -114,12 +115,12 @@ class fleet {
             communicator->stringToProxy(fmt::format("{}/Locator:{}", instance_name, endpoint)))},
         links_{communicator,
                {instance_name},
-               {[this](link_id link) { deliver(&grid_node::node::handle_connected, link); },
-                [this](link_id link, node_protocol::to_node message) {
-                  deliver(&grid_node::node::handle_message, link, std::move(message));
+               {[this](link_id link) { deliver(&grid::node::node::handle_connected, link); },
+                [this](link_id link, grid::node::protocol::to_node message) {
+                  deliver(&grid::node::node::handle_message, link, std::move(message));
                 },
                 [this](link_id link, std::string reason) {
-                  deliver(&grid_node::node::handle_closed, link, std::move(reason));
+                  deliver(&grid::node::node::handle_closed, link, std::move(reason));
                 }}} {
     strand_.post([this] { start_more(); });
   }
@@ -171,13 +172,13 @@ class fleet {
 
   /// Updates of services are dropped. An agent never answers them, and to mirror them for thousands of
   /// agents takes gigabytes and makes the thread miss pings.
-  void pass_to_agent(machine& one, agents::session_event happened) {
-    using enum agents::session_event::kind;
+  void pass_to_agent(machine& one, grid::services::agents::session_event happened) {
+    using enum grid::services::agents::session_event::kind;
     if (happened.what == data) {
-      const auto message = agents::decode_to_agent(happened.content);
-      const auto* update = message ? std::get_if<agents::stamped_update>(&*message) : nullptr;
+      const auto message = grid::services::agents::decode_to_agent(happened.content);
+      const auto* update = message ? std::get_if<grid::services::agents::stamped_update>(&*message) : nullptr;
       if (update != nullptr && update->update.is_whole) count_topic(one);
-      const bool is_summary = message && std::holds_alternative<agents::summary_update>(*message);
+      const bool is_summary = message && std::holds_alternative<grid::services::agents::summary_update>(*message);
       if (update != nullptr || is_summary) return;
     }
     one.agent.handle_session(happened, os::now());
@@ -194,18 +195,18 @@ class fleet {
     const auto effects = one.agent.poll_ready(os::wall_clock_ms(), os::now());
     print_warnings(effects.events);
     for (const auto& [links, content] : effects.messages) {
-      for (const auto link : links) links_.send({to_shared(number, link), node_protocol::agent_data{content}});
+      for (const auto link : links) links_.send({to_shared(number, link), grid::node::protocol::agent_data{content}});
     }
     if (!effects.to_store.empty()) one.agent.handle_stored({}, os::now());
   }
 
-  /// Makes the two calls of `ice::replica_search`, which would share one connection between all machines.
+  /// Makes the two calls of `grid::ice::replica_search`, which would share one connection between all machines.
   void search(std::size_t number) {
     const auto locator = locator_->ice_connectionId(name_of(number));
     const auto on_failure = [](const std::exception_ptr&) { print_line("locator_failed"); };
     const auto on_found = [this, number, locator, on_failure](const std::shared_ptr<Ice::ObjectPrx>& replica) {
-      strand_.post([this, number, encoded = ice::to_encoded(replica)] {
-        machines_[number].node.handle_replica_found(encoded, grid_node::found_by::configuration, os::now());
+      strand_.post([this, number, encoded = grid::ice::to_encoded(replica)] {
+        machines_[number].node.handle_replica_found(encoded, grid::node::found_by::configuration, os::now());
         advance(number);
       });
       locator->findObjectByIdAsync(
@@ -217,7 +218,7 @@ class fleet {
   const fleet_size size_;
   const std::shared_ptr<Ice::LocatorPrx> locator_;
   os::strand strand_{{.name = "fleet"}};
-  ice::replica_connector links_;
+  grid::ice::replica_connector links_;
   prng random_{os::seeded_prng()};
   std::deque<machine> machines_;
   std::size_t ready_count_{0};

@@ -8,7 +8,7 @@
 
 namespace muster {
 
-bool actor_kernel::refuses_after_fork(const endpoint& to) {
+bool actor_kernel::refuses_after_fork(const ref_target& to) {
   static std::atomic<bool> was_logged{false};
   if (to.kernel().is_inherited() && !was_logged.exchange(true)) {
     standard_error_log().write(

@@ -10,8 +10,8 @@
 #include <utility>
 #include <variant>
 
-#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/kernel/process_state.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/actor/trace.hpp"
 #include "muster/base/invariant.hpp"
 
@@ -20,9 +20,9 @@ namespace muster {
 namespace actor_kernel {
 struct refs;
 
-/// True if the endpoint's actor system was made before a `fork` of which this process is the child. The first refusal
+/// True if the ref target's actor system was made before a `fork` of which this process is the child. The first refusal
 /// is logged to standard error, because `tell` cannot report it.
-[[nodiscard]] bool refuses_after_fork(const endpoint& to);
+[[nodiscard]] bool refuses_after_fork(const ref_target& to);
 }  // namespace actor_kernel
 
 /// An untyped actor ref, which can be compared, printed, watched and stopped. A default-constructed ref is null. Null
@@ -64,10 +64,10 @@ class any_ref {
 
  protected:
   friend struct actor_kernel::refs;
-  explicit any_ref(actor_kernel::endpoint_ptr target, actor_kernel::erased_acceptor accept_message = nullptr) noexcept
+  explicit any_ref(actor_kernel::ref_target_ptr target, actor_kernel::erased_acceptor accept_message = nullptr) noexcept
       : target_{std::move(target)}, acceptor_{accept_message} {}
 
-  actor_kernel::endpoint_ptr target_;
+  actor_kernel::ref_target_ptr target_;
   /// The function that `actor_ref<M>` calls to pass a message to `target_`. Comparisons ignore it. It is in this base
   /// class so that copying an `actor_ref` to an `any_ref` loses no member (no object slicing).
   actor_kernel::erased_acceptor acceptor_{nullptr};
@@ -79,16 +79,16 @@ class actor_ref;
 namespace actor_kernel {
 
 template <typename M>
-tell_outcome accept_by_alternative(endpoint& to, M&& message, send_mode mode);
+tell_outcome accept_by_alternative(ref_target& to, M&& message, send_mode mode);
 
 /// Returns the function that passes messages of type M to `target`, or null if `target` does not accept them. M may
 /// also be a variant of several types that the actor accepts. Such a message is unpacked and sent as the alternative
 /// that it holds.
 template <typename M>
-[[nodiscard]] acceptor<M> acceptor_of(const endpoint& target) noexcept {
+[[nodiscard]] acceptor<M> acceptor_of(const ref_target& target) noexcept {
   if (const erased_acceptor found = target.find_acceptor(type_of<M>)) return reinterpret_cast<acceptor<M>>(found);
   if constexpr (is_variant<M>) {
-    const bool accepts_all = []<typename... As>(const endpoint& to, const std::variant<As...>*) {
+    const bool accepts_all = []<typename... As>(const ref_target& to, const std::variant<As...>*) {
       return ((to.find_acceptor(type_of<As>) != nullptr) && ...);
     }(target, static_cast<const M*>(nullptr));
     if (accepts_all) return &accept_by_alternative<M>;
@@ -97,7 +97,7 @@ template <typename M>
 }
 
 template <typename M>
-tell_outcome accept_by_alternative(endpoint& to, M&& message, send_mode mode) {
+tell_outcome accept_by_alternative(ref_target& to, M&& message, send_mode mode) {
   return std::visit(
       [&]<typename A>(A&& alternative) {
         return acceptor_of<std::remove_cvref_t<A>>(to)(to, std::forward<A>(alternative), mode);
@@ -107,10 +107,10 @@ tell_outcome accept_by_alternative(endpoint& to, M&& message, send_mode mode) {
 
 /// Gives the actor library access to the non-public members of refs.
 struct refs {
-  [[nodiscard]] static const endpoint_ptr& target(const any_ref& ref) noexcept { return ref.target_; }
-  [[nodiscard]] static any_ref any(endpoint_ptr target) noexcept { return any_ref{std::move(target)}; }
+  [[nodiscard]] static const ref_target_ptr& target(const any_ref& ref) noexcept { return ref.target_; }
+  [[nodiscard]] static any_ref any(ref_target_ptr target) noexcept { return any_ref{std::move(target)}; }
   template <typename M>
-  [[nodiscard]] static actor_ref<M> typed(endpoint_ptr target, acceptor<M> accept_message) noexcept {
+  [[nodiscard]] static actor_ref<M> typed(ref_target_ptr target, acceptor<M> accept_message) noexcept {
     return actor_ref<M>{std::move(target), accept_message};
   }
   /// Like `actor_ref::tell`, and returns the outcome. The ref must not be null.
@@ -180,7 +180,7 @@ class actor_ref : public any_ref {
 
  private:
   friend struct actor_kernel::refs;
-  actor_ref(actor_kernel::endpoint_ptr target, actor_kernel::acceptor<M> accept_function) noexcept
+  actor_ref(actor_kernel::ref_target_ptr target, actor_kernel::acceptor<M> accept_function) noexcept
       : any_ref{std::move(target), reinterpret_cast<actor_kernel::erased_acceptor>(accept_function)} {}
 
   [[nodiscard]] actor_kernel::acceptor<M> typed_acceptor() const noexcept {

@@ -87,7 +87,7 @@ bool actor_system::has_stopped() const noexcept { return kernel_->has_stopped();
 
 result<void> actor_system::shutdown(any_duration timeout) { return kernel_->shutdown(timeout); }
 
-result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_address& address) const {
+result<actor_kernel::ref_target_ptr> actor_system::find_on_this_node(const actor_address& address) const {
   if (auto* const receiver = actor_kernel::decoding_scope::receiver_at(address)) return receiver;
   if (address.node != kernel_->node()) {
     return fail(errc::invalid_argument, "cannot resolve {}: the address does not belong to this node ('{}')", address,
@@ -103,7 +103,7 @@ std::unexpected<error> actor_system::wrong_type(const actor_address& address, co
 result<any_ref> actor_system::resolve(const actor_address& address) const {
   auto target = find_on_this_node(address);
   if (!target) return fail(std::move(target).error());
-  if (*target == nullptr) *target = new actor_kernel::stopped_endpoint<std::monostate>{kernel_, address};
+  if (*target == nullptr) *target = new actor_kernel::typed_stopped_target<std::monostate>{kernel_, address};
   return actor_kernel::refs::any(*std::move(target));
 }
 

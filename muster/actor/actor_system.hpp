@@ -13,7 +13,7 @@
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/kernel/callback_answer.hpp"
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 #include "muster/actor/remote.hpp"
 #include "muster/actor/trace_hooks.hpp"
 #include "muster/base/build_flags.hpp"
@@ -184,7 +184,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   [[nodiscard]] actor_kernel::spawn_location here() const;
 
  private:
-  [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
+  [[nodiscard]] result<actor_kernel::ref_target_ptr> find_on_this_node(const actor_address& address) const;
   [[nodiscard]] static std::unexpected<error> wrong_type(const actor_address& address,
                                                          const actor_kernel::message_type& type);
 
@@ -196,12 +196,12 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 template <typename M>
 result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
   using actor_kernel::refs;
-  using actor_kernel::stopped_endpoint;
+  using actor_kernel::typed_stopped_target;
   auto target = find_on_this_node(address);
   if (!target) return fail(std::move(target).error());
   if (*target == nullptr) {
-    return refs::typed<M>(actor_kernel::endpoint_ptr{new stopped_endpoint<M>{kernel_, address}},
-                          &stopped_endpoint<M>::template accept<M>);
+    return refs::typed<M>(actor_kernel::ref_target_ptr{new typed_stopped_target<M>{kernel_, address}},
+                          &typed_stopped_target<M>::template accept<M>);
   }
   const auto accept_message = actor_kernel::acceptor_of<M>(**target);
   if (accept_message == nullptr) return wrong_type(address, actor_kernel::type_of<M>);

@@ -36,7 +36,7 @@ class basic_promise;
 ///
 /// Copies share the outcome. Only the instance of the actor that has started the work may use them. Dropping them does
 /// not cancel the work. A coroutine that returns an `awaitable` can itself be awaited. See
-/// docs/reference/actor-api.md.
+/// docs/guide/actors.md, under "Coroutines".
 template <typename T>
 class [[nodiscard]] awaitable {
  public:

@@ -85,12 +85,12 @@ awaitable<void> start_sleep(cell& owner, duration delay) {
   auto state = std::make_shared<typed_work_state<void>>(owner);
   state->outcome.emplace();
   state->sleeps_until = deadline_after(owner.now(), delay);
-  owner.instance().set_timer(delay, /*period=*/duration{0}, done_signal(state));
+  owner.actor_object().set_timer(delay, /*period=*/duration{0}, done_signal(state));
   return awaitable<void>{std::move(state)};
 }
 
 void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call) {
-  location.parent->intake().handle_blocking_call();
+  location.parent->admission().handle_blocking_call();
   using factory = typed_instance_factory<blocking_caller, blocking_call>;
   auto function = make_as<instance_factory<std::monostate>, factory>(std::in_place,
                                                                      blocking_call{std::move(state), std::move(call)});

@@ -1,9 +1,9 @@
 #include "muster/actor/executor.hpp"
 
-#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/executor_metrics.hpp"
 
 namespace muster {
 
-actor_kernel::executor_figures actor_executor::thread_figures() const { return {}; }
+actor_kernel::executor_metrics actor_executor::thread_metrics() const { return {}; }
 
 }  // namespace muster

@@ -11,7 +11,7 @@
 namespace muster {
 
 namespace actor_kernel {
-struct executor_figures;
+struct executor_metrics;
 }
 
 /// The kind of a turn, which is one call of `runnable::run`. The executor uses it to choose the thread and the
@@ -98,7 +98,7 @@ class actor_executor {
     return [this] { return now(); };
   }
   /// The metrics of the executor's threads. They are empty if it has no threads.
-  [[nodiscard]] virtual actor_kernel::executor_figures thread_figures() const;
+  [[nodiscard]] virtual actor_kernel::executor_metrics thread_metrics() const;
   /// Estimates the time until a blocking turn that is scheduled now would finish. Returns 0 if no blocking turn is
   /// waiting for a thread.
   [[nodiscard]] virtual duration blocking_delay() const { return duration{0}; }

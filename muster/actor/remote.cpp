@@ -6,7 +6,7 @@
 namespace muster::actor_kernel {
 
 remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
-    : endpoint{target_address.path, target_address.incarnation, std::hash<actor_address>{}(target_address)},
+    : ref_target{target_address.path, target_address.incarnation, std::hash<actor_address>{}(target_address)},
       kernel_{std::move(kernel)},
       address_{target_address} {}
 
@@ -29,8 +29,8 @@ tell_outcome outcome_of(errc code) noexcept {
 
 }  // namespace
 
-decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver, instant arrival,
-                               instant deadline) noexcept
+decoding_scope::decoding_scope(std::string_view path, const actor_address* address, ref_target* receiver,
+                               instant arrival, instant deadline) noexcept
     : outer_{std::exchange(decoding, this)},
       path_{path},
       address_{address},
@@ -40,7 +40,7 @@ decoding_scope::decoding_scope(std::string_view path, const actor_address* addre
 
 decoding_scope::~decoding_scope() { decoding = outer_; }
 
-endpoint* decoding_scope::receiver_at(const actor_address& address) noexcept {
+ref_target* decoding_scope::receiver_at(const actor_address& address) noexcept {
   return decoding != nullptr && &address == decoding->address_ ? decoding->receiver_ : nullptr;
 }
 
@@ -56,9 +56,9 @@ bool remote_target::stands_for_key() const noexcept {
   return incarnation() == any_incarnation && is_path_of_key(path());
 }
 
-bool remote_target::has_room() const {
+std::optional<wait_key> remote_target::backpressure() const {
   const auto route = kernel_->route();
-  return !route || route->has_room(address_);
+  return route ? route->backpressure(address_) : std::nullopt;
 }
 
 void remote_target::handle_ref_received() {
@@ -156,7 +156,7 @@ tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_
   return outcome;
 }
 
-void remote_target::add_watcher(const endpoint_ptr& watcher) {
+void remote_target::add_watcher(const ref_target_ptr& watcher) {
   const death_watch watch{this, watcher};
   if (const auto route = kernel_->route()) {
     route->watch(watch);
@@ -166,7 +166,7 @@ void remote_target::add_watcher(const endpoint_ptr& watcher) {
   }
 }
 
-void remote_target::remove_watcher(const endpoint_ptr& watcher) {
+void remote_target::remove_watcher(const ref_target_ptr& watcher) {
   if (const auto route = kernel_->route()) route->unwatch({this, watcher});
 }
 

@@ -45,7 +45,7 @@ class outbound_message {
 /// A watch on a remote actor. The `remote_route` keeps it until the actor is gone or `unwatch` is called.
 class death_watch {
  public:
-  death_watch(actor_kernel::endpoint_ptr target, actor_kernel::endpoint_ptr watcher) noexcept
+  death_watch(actor_kernel::ref_target_ptr target, actor_kernel::ref_target_ptr watcher) noexcept
       : target_{std::move(target)}, watcher_{std::move(watcher)} {}
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
@@ -59,8 +59,8 @@ class death_watch {
   }
 
  private:
-  actor_kernel::endpoint_ptr target_;
-  actor_kernel::endpoint_ptr watcher_;
+  actor_kernel::ref_target_ptr target_;
+  actor_kernel::ref_target_ptr watcher_;
 };
 
 /// The interface through which an actor system reaches the actors of other nodes. The cluster layer implements it. All
@@ -77,7 +77,11 @@ class remote_route {
   /// large, or `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
   /// False while `tell` may fail with `limit_exceeded`, or while that actor has a backlog of this node's messages.
-  [[nodiscard]] virtual bool has_room(const actor_address& /*to*/) const { return true; }
+  [[nodiscard]] bool has_room(const actor_address& to) const { return !backpressure(to); }
+  /// Says what a sender must wait for. Returns nothing if there is room.
+  [[nodiscard]] virtual std::optional<actor_kernel::wait_key> backpressure(const actor_address& /*to*/) const {
+    return std::nullopt;
+  }
 
   /// Calls `subscription.notify_terminated()` when the actor stops, or when its node crashes or is removed. If the
   /// actor is already known to be gone, that call happens immediately. `unwatch` cancels the subscription.
@@ -117,24 +121,25 @@ enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused 
 void report_unanswered(const kernel_state& kernel, const actor_address& asker, std::string_view asked_path,
                        std::optional<unanswered_reason> reason, const error& cause = {});
 
-/// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
-class remote_target : public endpoint {
+/// The local ref target that represents a remote actor. `typed_remote_target` adds the parts that depend on the message
+/// type.
+class remote_target : public ref_target {
  public:
   [[nodiscard]] actor_node node() const override { return address_.node; }
   [[nodiscard]] bool is_remote() const noexcept override { return true; }
   [[nodiscard]] const kernel_state& kernel() const noexcept override { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
-  [[nodiscard]] bool has_room() const override;
+  [[nodiscard]] std::optional<wait_key> backpressure() const override;
   [[nodiscard]] bool stands_for_key() const noexcept override;
-  void add_watcher(const endpoint_ptr& watcher) override;
-  void remove_watcher(const endpoint_ptr& watcher) override;
+  void add_watcher(const ref_target_ptr& watcher) override;
+  void remove_watcher(const ref_target_ptr& watcher) override;
   void handle_stop(stop_when stop_mode) override;
   void handle_ref_sent() override { discharge(); }
   bool try_fail_ask(const error& cause) override;
   void refuse_call(const error& cause) override;
   ~remote_target() override;
 
-  /// Called when a ref to this endpoint arrives in a message. If the ref is the `reply_to` of an `ask`, this process
+  /// Called when a ref to this ref target arrives in a message. If the ref is the `reply_to` of an `ask`, this process
   /// owes an answer until it sends one or forwards the ref to another node. If the ref is dropped before that, for
   /// example because the asked actor has stopped, the destructor notifies the asker, which then need not wait for its
   /// timeout.
@@ -148,7 +153,7 @@ class remote_target : public endpoint {
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
-  /// Records that this process no longer has to answer the remote ask that this endpoint represents.
+  /// Records that this process no longer has to answer the remote ask that this ref target represents.
   void discharge() noexcept;
 
   const std::shared_ptr<kernel_state> kernel_;

@@ -41,19 +41,19 @@ class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-vi
 
 /// The target of a ref to an actor on another node. The actor takes messages of type M.
 template <typename M, typename Codec>
-class remote_endpoint final : public remote_target {
+class typed_remote_target final : public remote_target {
  public:
-  remote_endpoint(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
+  typed_remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
       : remote_target{std::move(kernel), target_address} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& message, send_mode mode) {
+  static tell_outcome accept(ref_target& to, A&& message, send_mode mode) {
     const M converted = widen<M>(std::forward<A>(message));
-    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{converted, mode.request}, type_of<A>,
-                                                  mode.refusal);
+    return static_cast<typed_remote_target&>(to).send(outbound<M, Codec>{converted, mode.request}, type_of<A>,
+                                                      mode.refusal);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    return select_acceptor<M, remote_endpoint>(type);
+    return select_acceptor<M, typed_remote_target>(type);
   }
 };
 
@@ -67,9 +67,9 @@ template <typename M, typename Codec>
   requires message_writer<Codec, M>
 [[nodiscard]] result<actor_ref<M>> remote_ref(const actor_system& system, const actor_address& address) {
   if (address.node == system.node()) return system.template resolve<M>(address);
-  using endpoint_type = actor_kernel::remote_endpoint<M, Codec>;
-  return actor_kernel::refs::typed<M>(actor_kernel::endpoint_ptr{new endpoint_type{system.kernel(), address}},
-                                      &endpoint_type::template accept<M>);
+  using target_type = actor_kernel::typed_remote_target<M, Codec>;
+  return actor_kernel::refs::typed<M>(actor_kernel::ref_target_ptr{new target_type{system.kernel(), address}},
+                                      &target_type::template accept<M>);
 }
 
 }  // namespace muster

@@ -120,19 +120,19 @@ template <typename M>
 using with_calls = typename calls_added<M>::type;
 
 /// Like `select_acceptor`, but also accepts `call<Request>`, the wrapper in which an ask sends a request. It is for
-/// endpoints that only forward messages, and so cannot know whether the final actor accepts that wrapper.
-template <typename M, typename Endpoint>
+/// ref targets that only forward messages, and so cannot know whether the final actor accepts that wrapper.
+template <typename M, typename Target>
 [[nodiscard]] erased_acceptor select_acceptor_with_calls(const message_type& type) noexcept {
-  const auto found = select_acceptor<M, Endpoint>(type);
+  const auto found = select_acceptor<M, Target>(type);
   if constexpr (std::is_same_v<M, with_calls<M>>) {
     return found;
   } else {
-    return found != nullptr ? found : select_acceptor<with_calls<M>, Endpoint>(type);
+    return found != nullptr ? found : select_acceptor<with_calls<M>, Target>(type);
   }
 }
 
 /// Returns the error for an ask whose target accepts the request's type only through `tell`, and has no way to answer.
-[[nodiscard]] error unanswerable(const endpoint& target, const message_type& request);
+[[nodiscard]] error unanswerable(const ref_target& target, const message_type& request);
 
 /// Returns a `make_request` function for `ask`, which sets `request.reply_to`. It may be called only once.
 template <request_message Request>

@@ -1,7 +1,7 @@
 #include "muster/actor/room.hpp"
 
 #include <atomic>
-#include <optional>
+#include <memory>
 
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/kernel/wait_cycles.hpp"
@@ -9,41 +9,74 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// How often a sender under backpressure polls for free space in the queue. The interval is too short for a send queue,
-/// which holds megabytes, to run empty. Polling is used because notifications would add a cost to each message.
-constexpr duration room_check_interval = std::chrono::milliseconds{1};
+/// One sender's wait for room.
+class room_wait {
+ public:
+  /// `sender` may be null.
+  room_wait(kernel_state& kernel, const cell* sender, room_target target, duration timeout)
+      : deadline{deadline_after(kernel.executor().now(), timeout)},
+        kernel_{kernel},
+        sender_{sender},
+        target_{std::move(target)} {}
 
-/// Returns the outcome of a wait for room, or nothing if the sender must keep waiting. `sender` may be null.
-std::optional<result<void>> outcome_of_wait(const cell* sender, const room_target& target, bool has_timed_out) {
-  if (target.has_room()) return result<void>{};
-  if (auto allowed = check_may_wait(sender, target.receiver); !allowed) return allowed;
-  if (!has_timed_out) return std::nullopt;
-  return fail(errc::timed_out, "timed out waiting for room in the receiver's queue; send more slowly, or wait longer");
-}
+  /// Returns the outcome of the wait, or nothing if the sender must keep waiting.
+  [[nodiscard]] std::optional<result<void>> outcome() const {
+    if (!target_.backpressure()) return result<void>{};
+    if (auto allowed = check_may_wait(sender_, target_.receiver); !allowed) return allowed;
+    if (kernel_.executor().now() < deadline) return std::nullopt;
+    return fail(errc::timed_out,
+                "timed out waiting for room in the receiver's queue; send more slowly, or wait longer");
+  }
+  /// Has `wake_up` called when there may be an outcome other than the timeout.
+  void sleep(const wait_table::waker& wake_up) {
+    const auto blocker = [this] {
+      return check_may_wait(sender_, target_.receiver) ? target_.backpressure() : std::nullopt;
+    };
+    for_room_.sleep(kernel_, blocker, wake_up);
+    if (target_.listing) {
+      for_listing_.sleep(kernel_, [&] { return blocker() ? target_.listing : std::nullopt; }, wake_up);
+    }
+  }
 
-void check_room_after(duration delay, cell& sender, room_target target, instant deadline,
-                      std::function<void(result<void>)> done) {
-  std::function<void()> check = [&sender, target = std::move(target), deadline, done = std::move(done)] {
-    if (auto outcome = outcome_of_wait(&sender, target, sender.now() >= deadline)) return done(*std::move(outcome));
-    check_room_after(room_check_interval, sender, target, deadline, done);
+  const instant deadline;
+
+ private:
+  kernel_state& kernel_;
+  const cell* const sender_;
+  const room_target target_;  // keeps the tickets' table alive
+  wait_ticket for_room_;
+  wait_ticket for_listing_;
+};
+
+/// Checks for room after `delay`. The timer owns the wait, so a stop or restart of the sender ends it.
+timer_id check_room_after(duration delay, cell& sender, std::shared_ptr<room_wait> wait,
+                          std::function<void(result<void>)> done) {
+  std::function<void()> check = [&sender, wait = std::move(wait), done = std::move(done)] {
+    if (auto outcome = wait->outcome()) return done(*std::move(outcome));
+    wait->sleep(sender.actor_object().trigger_of(check_room_after(wait->deadline - sender.now(), sender, wait, done)));
   };
-  sender.instance().set_timer(
+  return sender.actor_object().set_timer(
       delay, /*period=*/duration{0},
-      make_envelope<call_envelope<std::function<void()>>>(sender.instance().expect_callback(), std::move(check)));
+      make_envelope<call_envelope<std::function<void()>>>(sender.actor_object().expect_callback(), std::move(check)));
 }
 
 }  // namespace
 
 result<void> wait_for_room(kernel_state& kernel, const room_target& target, duration timeout) {
-  const std::atomic<bool> never_set{false};
-  for (const instant deadline = deadline_after(kernel.executor().now(), timeout);;) {
-    if (auto outcome = outcome_of_wait(actor_here(), target, kernel.executor().now() >= deadline)) return *outcome;
-    (void)kernel.executor().wait(never_set, kernel.executor().now() + room_check_interval);
+  for (room_wait wait{kernel, actor_here(), target, timeout};;) {
+    if (auto outcome = wait.outcome()) return *outcome;
+    const auto is_woken = std::make_shared<std::atomic<bool>>(false);
+    wait.sleep([is_woken, waiting_system = kernel.share()] {
+      *is_woken = true;
+      waiting_system->executor().notify();
+    });
+    (void)kernel.executor().wait(*is_woken, wait.deadline);
   }
 }
 
 void when_room(cell& sender, room_target target, duration timeout, std::function<void(result<void>)> done) {
-  check_room_after(duration{0}, sender, std::move(target), deadline_after(sender.now(), timeout), std::move(done));
+  auto wait = std::make_shared<room_wait>(*sender.shared_kernel(), &sender, std::move(target), timeout);
+  check_room_after(duration{0}, sender, std::move(wait), std::move(done));
 }
 
 }  // namespace muster::actor_kernel

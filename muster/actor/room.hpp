@@ -3,6 +3,7 @@
 #include <chrono>
 #include <concepts>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "muster/actor/actor_system.hpp"
@@ -13,21 +14,30 @@
 namespace muster {
 
 template <typename T>
-concept bounded_target = std::copy_constructible<T> && requires(const T& target) {
+concept bounded_target = requires(const T& target) {
   { target.has_room() } -> std::same_as<bool>;
-};
+} && std::copy_constructible<T>;
 
 namespace actor_kernel {
 
 /// A `bounded_target` without its type.
 struct room_target {
   template <bounded_target Target>
-  explicit room_target(const Target& target) : has_room{[target] { return target.has_room(); }} {
-    if constexpr (std::derived_from<Target, any_ref>) receiver = refs::target(target);
+  explicit room_target(const Target& target) {
+    if constexpr (std::derived_from<Target, any_ref>) {
+      receiver = refs::target(target);
+      backpressure = [to = receiver] { return to ? to->backpressure() : std::nullopt; };
+    } else if constexpr (requires { target.listing_wait_key(); }) {
+      backpressure = [target] { return target.backpressure(); };
+      listing = target.listing_wait_key();
+    } else {
+      backpressure = [target] { return target.has_room() ? std::nullopt : std::optional{wait_key{}}; };
+    }
   }
 
-  std::function<bool()> has_room;
-  endpoint_ptr receiver;  ///< null unless the target is a ref
+  std::function<std::optional<wait_key>()> backpressure;  ///< see `ref_target::backpressure`
+  ref_target_ptr receiver;                                ///< null unless the target is a ref
+  std::optional<wait_key> listing;  ///< for a topic: the queue that is woken when its receivers change
 };
 
 [[nodiscard]] result<void> wait_for_room(kernel_state& kernel, const room_target& target, duration timeout);

@@ -108,14 +108,14 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
     if (has_own_thread) executor.dismiss(*new_cell);  // ends the thread
     return added;
   }
-  if (parent != nullptr) parent->instance().children().push_back(*new_cell);
+  if (parent != nullptr) parent->actor_object().children().push_back(*new_cell);
   executor.execute_first(*new_cell);  // the first turn creates the instance
   return {};
 }
 
-result<endpoint_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
-                                std::string_view actor_type, bool can_restart,
-                                const std::function<cell*(cell::init_args&&)>& make_cell) {
+result<ref_target_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
+                                  std::string_view actor_type, bool can_restart,
+                                  const std::function<cell*(cell::init_args&&)>& make_cell) {
   cell* const parent = location.parent.get();
   if (parent != nullptr && (!parent->life().cycle().is_alive() || parent->life().cycle().is_ending())) {
     return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
@@ -123,7 +123,7 @@ result<endpoint_ptr> spawn_cell(const spawn_location& location, const spawn_opti
   auto prepared = prepare_spawn(location, options, actor_type, can_restart);
   if (!prepared) return fail(std::move(prepared).error());
   boost::intrusive_ptr<cell> new_cell{make_cell(*std::move(prepared))};
-  return add_and_start(new_cell, parent).transform([&] { return endpoint_ptr{std::move(new_cell)}; });
+  return add_and_start(new_cell, parent).transform([&] { return ref_target_ptr{std::move(new_cell)}; });
 }
 
 }  // namespace muster::actor_kernel

@@ -2,12 +2,12 @@
 
 #include <condition_variable>
 #include <deque>
-#include <mutex>
 #include <thread>
 
 #include "muster/arbiter/failover.hpp"
 #include "muster/arbiter/retry_policy.hpp"
 #include "muster/arbiter/settings.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/config/arbiter_connector.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/entropy.hpp"
@@ -28,7 +28,7 @@ class threaded_port final : public port {
 
   ~threaded_port() override {
     {
-      const std::lock_guard lock{mutex_};
+      const mutex_guard lock{mutex_};
       is_stopping_ = true;
     }
     changed_.notify_one();
@@ -47,14 +47,14 @@ class threaded_port final : public port {
   };
 
   void enqueue(request wanted, answer done) {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     queue_.push_back({std::move(wanted), std::move(done), os::now()});
     changed_.notify_one();
   }
 
   std::optional<queued_call> wait_for_call() {
-    std::unique_lock lock{mutex_};
-    changed_.wait(lock, [this] { return is_stopping_ || !queue_.empty(); });
+    mutex_lock lock{mutex_};
+    while (!is_stopping_ && queue_.empty()) changed_.wait(lock);
     if (is_stopping_) return std::nullopt;
     auto next = std::move(queue_.front());
     queue_.pop_front();
@@ -63,8 +63,8 @@ class threaded_port final : public port {
 
   result<record> execute(const queued_call& next) {
     if (const duration delay = backoff_.next_call_at() - os::now(); delay > duration::zero()) {
-      std::unique_lock lock{mutex_};
-      if (changed_.wait_for(lock, delay, [this] { return is_stopping_; })) {
+      mutex_lock lock{mutex_};
+      if (changed_.wait_for(lock, delay, [this] MUSTER_REQUIRES(mutex_) { return is_stopping_; })) {
         return fail(errc::unavailable, "the client of the arbiter is shutting down");
       }
     }
@@ -89,7 +89,7 @@ class threaded_port final : public port {
           os::now() < next->called_at + wait_max_
               ? execute(*next)
               : fail(errc::timed_out, "the request was not sent, because earlier calls to the arbiter took too long");
-      if (const std::lock_guard lock{mutex_}; is_stopping_) return;
+      if (const mutex_guard lock{mutex_}; is_stopping_) return;
       next->done(std::move(outcome));
     }
   }
@@ -98,10 +98,10 @@ class threaded_port final : public port {
   failover failover_;
   call_backoff backoff_;
   bool has_write_failed_{false};  ///< the last call was a write, and it failed
-  std::mutex mutex_;              ///< guards `queue_` and `is_stopping_`
+  checked_mutex mutex_;
   std::condition_variable changed_;
-  std::deque<queued_call> queue_;
-  bool is_stopping_{false};
+  std::deque<queued_call> queue_ MUSTER_GUARDED_BY(mutex_);
+  bool is_stopping_ MUSTER_GUARDED_BY(mutex_){false};
   std::thread thread_;
 };
 

@@ -7,7 +7,7 @@
 #include "muster/base/prng.hpp"
 
 // The rules that keep the clients of a slow arbiter from overloading it. These classes do no I/O and read no clock.
-// docs/reference/arbiters.md states the rules for users.
+// docs/guide/recovery.md#arbiters states the rules for users.
 namespace muster::arbiter {
 
 /// Exponential backoff for calls to the arbiter. It delays a call only after a failure. While the caller's lease is

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "muster/client/agent_link.hpp"
-#include "muster/client/follower.hpp"
 #include "muster/client/renewer.hpp"
+#include "muster/client/service_watcher.hpp"
 #include "muster/config/service_follower.hpp"
 #include "muster/os/name_resolver.hpp"
 
@@ -18,7 +18,7 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
   try {
     // Use failing instances as seeds too, because an instance's health check may pass only after it has joined the
     // cluster. The callback exists only to keep the log alive.
-    const auto watch = owning_process::make_shared<follower>(
+    const auto watch = owning_process::make_shared<service_watcher>(
         std::make_shared<agent_link>(*std::move(link)), service, [log](const service_view&) {},
         follow_options{.includes_failing = true});
     (void)watch->view(first_answer_timeout);
@@ -46,7 +46,7 @@ result<void> registration::status(any_duration timeout) const {
 std::shared_ptr<const service_view> service_watch::lookup() const { return await_answer(duration{0}); }
 
 std::shared_ptr<const service_view> service_watch::await_answer(any_duration timeout) const {
-  return follower_ ? follower_->view(timeout) : std::make_shared<service_view>();
+  return watcher_ ? watcher_->view(timeout) : std::make_shared<service_view>();
 }
 
 agent::agent(const agent_options& options) {
@@ -75,7 +75,7 @@ registration agent::offer(service_instance instance, any_duration ttl) const {
 service_watch agent::follow(std::string name, callback on_change, follow_options options) const {
   if (auto valid = check_limits({name}); !valid) throw refused{std::move(valid).error()};
   service_watch out;
-  out.follower_ = owning_process::make_shared<follower>(link_, std::move(name), std::move(on_change), options);
+  out.watcher_ = owning_process::make_shared<service_watcher>(link_, std::move(name), std::move(on_change), options);
   return out;
 }
 

@@ -21,7 +21,7 @@ namespace muster::client {
 
 class agent_link;
 class renewer;
-class follower;
+class service_watcher;
 
 struct agent_options {
   std::string address{};    ///< a URL, `HOST` or `HOST:PORT`; by default `MUSTER_ADDR`, or else 127.0.0.1:8500
@@ -69,7 +69,7 @@ class [[nodiscard]] service_watch {
 
  private:
   friend class agent;
-  std::shared_ptr<follower> follower_;
+  std::shared_ptr<service_watcher> watcher_;
 };
 
 struct follow_options {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "muster/base/ascii.hpp"
-#include "muster/discovery/agent.hpp"
+#include "muster/discovery/discovery_actor.hpp"
 
 namespace muster::discovery {
 namespace {
@@ -22,20 +22,20 @@ struct found_instances {
 
 /// The actor that executes the calls of a `handle` through a `client::agent`. It runs on a blocking thread, because a
 /// deregistration waits for the agent.
-class client_bridge final : public actor_of<agent_call, found_instances> {
+class client_bridge final : public actor_of<discovery_call, found_instances> {
  public:
   explicit client_bridge(client::agent source) : agent_{std::move(source)} {}
 
-  void receive(context& self, const agent_call& call) {
+  void receive(context& self, const discovery_call& call) {
     const auto key = in_lower_case(call.instance.name);
     try {
       switch (call.what) {
-        case agent_call::verb::offer: return add_offer(self, call);
-        case agent_call::verb::withdraw: return drop_offers(call.user, key);
-        case agent_call::verb::subscribe: return add_subscription(self, key, call);
-        case agent_call::verb::wake: return wake(self, key);
-        case agent_call::verb::unsubscribe: return drop_subscriptions(call.user, key);
-        case agent_call::verb::repeat: return;
+        case discovery_call::verb::offer: return add_offer(self, call);
+        case discovery_call::verb::withdraw: return drop_offers(call.user, key);
+        case discovery_call::verb::subscribe: return add_subscription(self, key, call);
+        case discovery_call::verb::wake: return wake(self, key);
+        case discovery_call::verb::unsubscribe: return drop_subscriptions(call.user, key);
+        case discovery_call::verb::repeat: return;
       }
     } catch (const refused& failure) {
       self.write(event{severity::error, "discovery_limit_reached"}
@@ -75,7 +75,7 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
     client::service_watch watch;
   };
 
-  void add_offer(context& self, const agent_call& call) {
+  void add_offer(context& self, const discovery_call& call) {
     auto registration = agent_.offer(call.instance);
     std::erase_if(offers_, [&](const owned_offer& known) {
       return known.owner == call.user && replaces(call.instance, known.instance);
@@ -84,7 +84,7 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
     self.watch(call.user);
   }
 
-  void add_subscription(context& self, const std::string& key, const agent_call& call) {
+  void add_subscription(context& self, const std::string& key, const discovery_call& call) {
     if (!followed_.contains(key)) followed_.emplace(key, followed_service{.watch = follow(self, key, {})});
     auto& service = followed_.at(key);
     std::erase_if(service.subscriptions, [&](const auto& known) { return known.second.ref() == call.user; });

@@ -23,7 +23,7 @@ renewer::renewer(std::shared_ptr<const agent_link> link, ttl_offer offer)
       thread_{os::start_thread<std::jthread>("muster-offer", [this](const std::stop_token& stop) { work(stop); })} {}
 
 void renewer::replace(ttl_offer offer) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   offer_ = std::make_shared<ttl_offer>(std::move(offer));
   status_ = not_answered();
   changed_.notify_all();
@@ -35,8 +35,8 @@ result<void> renewer::status(duration timeout) const {
         errc::unavailable,
         "the registration was made before a fork and belongs to the parent process; call offer again in this process");
   }
-  std::unique_lock lock{mutex_};
-  changed_.wait_for(lock, bounded(timeout), [this] { return status_.has_value(); });
+  mutex_lock lock{mutex_};
+  changed_.wait_for(lock, bounded(timeout), [this] MUSTER_REQUIRES(mutex_) { return status_.has_value(); });
   return status_;
 }
 
@@ -46,7 +46,7 @@ void renewer::work(const std::stop_token& stop) {
   retry_backoff backoff;
   std::shared_ptr<const ttl_offer> registered;  // the last offer that the agent has accepted
   std::string logged_failure;
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   while (!stop.stop_requested()) {
     const auto offer = offer_;
     lock.unlock();
@@ -71,7 +71,7 @@ void renewer::work(const std::stop_token& stop) {
     lock.lock();
     if (offer == offer_) status_ = outcome;
     changed_.notify_all();
-    changed_.wait_for(lock, stop, pause, [&] { return offer != offer_; });
+    changed_.wait_for(lock, stop, pause, [&] MUSTER_REQUIRES(mutex_) { return offer != offer_; });
   }
   const auto id = offer_->instance.id;
   lock.unlock();
@@ -108,9 +108,10 @@ result<void> renewer::put(std::string target, std::string body) {
 
 std::shared_ptr<renewer> keep_registered(const std::shared_ptr<const agent_link>& link, ttl_offer offer) {
   // These are never destroyed, because a static object may offer a service or be destroyed at any time.
-  static auto& mutex = *new std::mutex;
-  static auto& renewers = *new std::map<std::tuple<pid_t, std::string, std::string>, std::weak_ptr<renewer>>;
-  const std::lock_guard lock{mutex};
+  static auto& mutex = *new checked_mutex;
+  static auto& renewers MUSTER_GUARDED_BY(mutex) =
+      *new std::map<std::tuple<pid_t, std::string, std::string>, std::weak_ptr<renewer>>;
+  const mutex_guard lock{mutex};
   std::erase_if(renewers, [](const auto& entry) { return entry.second.expired(); });
   auto& entry = renewers[{::getpid(), link->identity(), offer.instance.id}];
   auto out = entry.lock();

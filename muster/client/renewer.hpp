@@ -2,10 +2,10 @@
 
 #include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
+#include "muster/base/mutex.hpp"
 #include "muster/client/agent_link.hpp"
 #include "muster/client/background.hpp"
 
@@ -39,10 +39,10 @@ class renewer {
   const owning_process process_{};
   /// A unique text in the check's notes. It distinguishes this registration from another process's with the same id.
   const std::string notes_{fmt::format("{}{:x}", notes_prefix, os::entropy_seed())};
-  mutable std::mutex mutex_;
+  mutable checked_mutex mutex_;
   mutable std::condition_variable_any changed_;
-  std::shared_ptr<const ttl_offer> offer_;  ///< guarded by `mutex_`
-  result<void> status_;                     ///< guarded by `mutex_`
+  std::shared_ptr<const ttl_offer> offer_ MUSTER_GUARDED_BY(mutex_);
+  result<void> status_ MUSTER_GUARDED_BY(mutex_);
   std::jthread thread_;  ///< declared last, so that it is joined before the other members are destroyed
 };
 

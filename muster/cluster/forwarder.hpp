@@ -6,7 +6,7 @@
 
 namespace muster::cluster {
 
-/// The interface of an endpoint that may forward a guest's messages to another node. It propagates backpressure
+/// The interface of a ref target that may forward a guest's messages to another node. It propagates backpressure
 /// (`links::credit_window`) from that node to the guest. Any thread may call it.
 class forwarder {
  public:
@@ -17,7 +17,8 @@ class forwarder {
   /// Holds a guest's request for more flow control credit (a *mark*) until the guest's earlier messages have been
   /// forwarded. Then it destroys the mark, which grants the credit.
   virtual void queue_mark(std::unique_ptr<actor_kernel::envelope> mark) = 0;
-  /// Called when the destination node has granted flow control credit, so that this endpoint may forward more messages.
+  /// Called when the destination node has granted flow control credit, so that this ref target may forward more
+  /// messages.
   virtual void handle_credit() = 0;
 
  protected:

@@ -7,7 +7,7 @@ namespace {
 
 TEST(a_subscriber_with_a_full_mailbox, misses_no_news_of_members) {
   using input = std::variant<member_news, int>;
-  std::vector<std::size_t> sizes;  // must outlive the nodes, whose shutdown sends more news
+  std::vector<std::size_t> sizes;  // must outlive the nodes, whose shutdown sends more updates
   test_cluster nodes;
   auto& first = nodes.start("A");
   // After its first message, the actor waits for its restart, and so leaves the next one in its mailbox.

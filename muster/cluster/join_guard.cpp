@@ -74,7 +74,7 @@ bool join_guard::may_form_cluster(instant now) const {
   });
 }
 
-std::string join_guard::obstacle(instant now) const {
+std::string join_guard::blocker(instant now) const {
   return state_.with([&](const state& known) -> std::string {
     if (known.is_joining && !known.is_own_usable()) return "this node's certificate is unusable: " + known.own.message;
     for (const auto& [address, entry] : known.rejections) {

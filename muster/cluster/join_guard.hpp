@@ -46,7 +46,7 @@ class join_guard {
   [[nodiscard]] certificate_status own_certificate() const;
   [[nodiscard]] bool may_form_cluster(instant now) const;
   /// Why the node must not form a cluster, and the remedy. Empty if nothing, or only a brief wait, prevents that.
-  [[nodiscard]] std::string obstacle(instant now) const;
+  [[nodiscard]] std::string blocker(instant now) const;
   /// Whether the transport must close incoming connections without presenting its certificate. Healthy seeds then treat
   /// this node as absent. That is safe, because this node will not form a cluster.
   [[nodiscard]] bool must_appear_absent() const;

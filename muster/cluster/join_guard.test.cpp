@@ -14,18 +14,18 @@ class a_join_guard : public ::testing::Test {
   instant now_{instant{} + join_guard::first_handshakes_time};
 };
 
-TEST_F(a_join_guard, waits_for_the_first_handshakes_without_reporting_an_obstacle) {
+TEST_F(a_join_guard, waits_for_the_first_handshakes_without_reporting_a_blocker) {
   EXPECT_FALSE(guard_.may_form_cluster(instant{}));
-  EXPECT_EQ(guard_.obstacle(instant{}), "");
+  EXPECT_EQ(guard_.blocker(instant{}), "");
   EXPECT_TRUE(guard_.may_form_cluster(now_));
 }
 
 TEST_F(a_join_guard, forms_no_second_cluster_while_a_seed_is_being_resolved) {
   guard_.handle_lookup_begun("seed.example", now_);
   EXPECT_FALSE(guard_.may_form_cluster(now_));
-  EXPECT_EQ(guard_.obstacle(now_), "");
+  EXPECT_EQ(guard_.blocker(now_), "");
   now_ += std::chrono::seconds{5};
-  EXPECT_TRUE(guard_.obstacle(now_).starts_with("the lookup of the seed 'seed.example' is pending"));
+  EXPECT_TRUE(guard_.blocker(now_).starts_with("the lookup of the seed 'seed.example' is pending"));
   guard_.handle_lookup_ended("seed.example", now_);
   EXPECT_FALSE(guard_.may_form_cluster(now_)) << "the seed has had no time to answer";
   EXPECT_TRUE(guard_.may_form_cluster(now_ + join_guard::first_handshakes_time));
@@ -47,7 +47,7 @@ TEST_F(a_join_guard, does_not_count_a_reset_as_a_rejection) {
 TEST_F(a_join_guard, names_a_rejecting_seed_until_it_has_stopped) {
   fail_to_dial(errc::permission_denied);
   EXPECT_FALSE(guard_.may_form_cluster(now_));
-  EXPECT_EQ(guard_.obstacle(now_), "a node is running at 'seed', but the cause");
+  EXPECT_EQ(guard_.blocker(now_), "a node is running at 'seed', but the cause");
   EXPECT_FALSE(guard_.must_appear_absent());
   fail_to_dial(errc::unavailable);
   EXPECT_TRUE(guard_.may_form_cluster(now_));

@@ -9,8 +9,8 @@ class a_member_with_many_registrations : public ::testing::Test {
   static constexpr std::size_t count = 3000;
   static constexpr std::size_t slice = 50;
 
-  struct largest_news final : registration_observer {
-    void handle_news(const registration_news& news) override { size = std::max(size, news.changes.size()); }
+  struct largest_update final : registration_observer {
+    void handle_update(const registration_update& update) override { size = std::max(size, update.changes.size()); }
     std::size_t size{0};
   };
 
@@ -21,11 +21,11 @@ class a_member_with_many_registrations : public ::testing::Test {
     EXPECT_TRUE(cluster_.run_until([&] { return rows_of("A") == count; }, seconds{10}));
   }
   std::size_t rows_of(const std::string& name) { return cluster_.view_of(name).rows.size(); }
-  std::shared_ptr<largest_news> observe(const std::string& name) {
-    auto observer = std::make_shared<largest_news>();
+  std::shared_ptr<largest_update> observe(const std::string& name) {
+    auto observer = std::make_shared<largest_update>();
     cluster_.at(name).handle->post([observer](registrations& registrations) { registrations.observe(observer); });
     cluster_.run(std::chrono::microseconds{1});
-    observer->size = 0;  // the first news is the whole table
+    observer->size = 0;  // the first update is the whole table
     return observer;
   }
 

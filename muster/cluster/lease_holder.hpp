@@ -16,7 +16,7 @@
 namespace muster::cluster {
 
 /// The node's current state. It is sent when the lease holder is added, and after each change.
-struct lease_news {
+struct lease_update {
   static constexpr bool skips_dead_letter = true;
 
   std::shared_ptr<const member_snapshot> members;
@@ -41,7 +41,7 @@ struct lease_news {
 
   std::set<actor_node> dead{};  ///< the unreachable members at whose addresses no process listens
   bool holds_readiness{false};  ///< the program is still starting, so a signal may kill it without a graceful stop
-  /// The former members that have left, or whose exit has been proven, since the previous news.
+  /// The former members that have left, or whose exit has been proven, since the previous update.
   std::set<actor_node> exited{};
   /// How long a host may rely on another host's vote. 0 if `keep_majority` or an arbiter decides instead of the hosts.
   duration host_lease_time{0};
@@ -52,7 +52,7 @@ struct lease_news {
   /// Requests a lease from the arbiter. If this function is set, the lease holder gets no lease until it has called it.
   /// This keeps a node that is not ready to run any work from winning the arbitration in a partition.
   std::function<void()> request_lease{};
-  std::string arbiter_obstacle{};  ///< why the arbiter gives no lease, if `lease` is null for that reason
+  std::string arbiter_blocker{};  ///< why the arbiter gives no lease, if `lease` is null for that reason
 };
 
 /// Reports that a lease holder's message was not delivered, because `node` has no actor at the lease holder's path.

@@ -163,6 +163,48 @@ TEST_F(linked_nodes, let_a_sender_wait_for_room_until_their_full_link_has_draine
   EXPECT_EQ(letters_of_a(), 0U);
 }
 
+/// Many senders on A wait for an actor of B that handles no message for a minute.
+struct waiting_senders : linked_nodes {
+  static constexpr std::size_t count = 200;
+
+  void SetUp() override {
+    start();
+    const auto stuck = spawn_stuck(/*capacity=*/10);
+    while (stuck.has_room()) stuck.tell({});
+    cluster_.run(seconds{2});
+    idle_steps = steps_in(seconds{10});
+    const auto wait = [this, stuck](auto& self, const test_message&) {
+      when_room(self, stuck, minutes{10}, [this](const result<void>& room) { woken += room ? 1U : 0U; });
+    };
+    for (std::size_t i = 0; i < count; ++i) cluster_.system("A").spawn<test_message>("", wait).tell({});
+    cluster_.run(seconds{1});
+  }
+  std::size_t steps_in(duration period) {
+    std::size_t steps = 0;
+    (void)cluster_.run_until([&] { return ++steps == 0; }, period);
+    return steps;
+  }
+
+  std::size_t idle_steps{0};
+  std::size_t woken{0};
+};
+
+TEST_F(waiting_senders, do_not_poll_their_link_and_wake_when_credit_arrives) {
+  EXPECT_LT(steps_in(seconds{10}), idle_steps + 3 * count);
+  EXPECT_EQ(woken, 0U);
+  ASSERT_TRUE(cluster_.run_until([&] { return handled_by_stuck_ == 1024; }, minutes{1}));
+  cluster_.run(milliseconds{20});
+  EXPECT_EQ(woken, count);
+}
+
+TEST_F(waiting_senders, wake_at_once_when_the_node_becomes_unreachable) {
+  cluster_.split({"B"});
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.at("A").count(member_event_kind::unreachable, "B") == 1; },
+                                 seconds{20}));
+  cluster_.run(milliseconds{1});
+  EXPECT_EQ(woken, count);
+}
+
 /// A link that is never flushed, so it holds all that it accepts.
 class a_stalled_link : public linked_nodes {
  protected:
@@ -179,11 +221,11 @@ class a_stalled_link : public linked_nodes {
   std::size_t fill(std::size_t held_bytes_max, const bytes& content) {
     const auto link = make_link(held_bytes_max);
     const links::message_header to{.path = {}, .name = link_notice::control};
-    EXPECT_EQ(link->check_room({}), peer_link::outcome::accepted);
+    EXPECT_FALSE(link->backpressure({}));
     std::size_t count = 0;
     while (count < 500'000 && link->send_notice(to, content) == peer_link::outcome::accepted) ++count;
     EXPECT_EQ(link->send_notice(to, content), peer_link::outcome::full);
-    EXPECT_EQ(link->check_room({}), peer_link::outcome::full);
+    EXPECT_TRUE(link->backpressure({}));
     return count;
   }
 };
@@ -283,7 +325,7 @@ TEST_F(linked_nodes, deliver_the_first_messages_and_a_stop_request_in_order_alth
   cluster_.start("B", {"C"});
   cluster_.run(seconds{5});
   const actor_node b = cluster_.at("B").handle->self();
-  ASSERT_FALSE(cluster_.inspect("A", [&](const node_core& core) { return core.actors().has_conversation(b); }));
+  ASSERT_FALSE(cluster_.inspect("A", [&](const node_core& core) { return core.actors().has_session(b); }));
   const probe<test_message> receiver{cluster_.system("B")};
   cluster_.network.drops = [is_first = true](channel kind, const bytes&) mutable {
     return kind == channel::actors && std::exchange(is_first, false);

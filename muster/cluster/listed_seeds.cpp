@@ -45,17 +45,17 @@ send_outcome listed_seeds::send_to_listed(channel channel, const shared_frame& f
   return send_outcome::accepted;
 }
 
-listed_seeds::round listed_seeds::plan_round(state& now, std::set<std::string> strangers) {
+listed_seeds::round listed_seeds::plan_round(state& now, std::set<std::string> non_members) {
   for (const auto& [address, names] : now.members) {
     now.called.erase(address);  // stop tracking members, because the node itself closes the connections to them
-    for (const auto& name : names) strangers.erase(name);
+    for (const auto& name : names) non_members.erase(name);
   }
   round out;
-  std::ranges::set_difference(now.called, strangers, std::back_inserter(out.finished));
+  std::ranges::set_difference(now.called, non_members, std::back_inserter(out.finished));
   for (const auto& address : out.finished) now.called.erase(address);
-  while (out.targets.size() < std::min(targets_max, strangers.size())) {
-    const auto next = strangers.upper_bound(now.last_target);
-    now.last_target = next != strangers.end() ? *next : *strangers.begin();
+  while (out.targets.size() < std::min(targets_max, non_members.size())) {
+    const auto next = non_members.upper_bound(now.last_target);
+    now.last_target = next != non_members.end() ? *next : *non_members.begin();
     now.called.insert(out.targets.emplace_back(now.last_target));
   }
   return out;

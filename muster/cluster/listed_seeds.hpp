@@ -68,7 +68,7 @@ class listed_seeds final : public transport {
   };
 
   send_outcome send_to_listed(channel channel, const shared_frame& frame);
-  [[nodiscard]] static round plan_round(state& now, std::set<std::string> strangers);
+  [[nodiscard]] static round plan_round(state& now, std::set<std::string> non_members);
 
   const std::shared_ptr<transport> inner_;
   const source source_;

@@ -65,7 +65,7 @@ void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
   (void)state()->inbox.tell(node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
-void node::add_lease_holder(actor_ref<lease_news> lease_holder, std::function<lease_holder_metrics()> metrics) const {
+void node::add_lease_holder(actor_ref<lease_update> lease_holder, std::function<lease_holder_metrics()> metrics) const {
   if (metrics) metric_sources_.with([&](auto& sources) { sources.push_back(std::move(metrics)); });
   (void)state()->inbox.tell(node_input::add_lease_holder{std::move(lease_holder)});
 }
@@ -84,14 +84,14 @@ std::string_view node::why_not_ready() const {
   // A guest that has lost contact with the cluster stays ready. Otherwise an outage of the cluster would make all
   // guests unready together.
   if (snapshot->view == view_state::gathering && !is_guest()) return readiness::phrase_of(readiness::need::listings);
-  return current->readiness->obstacle();
+  return current->readiness->blocker();
 }
 
 std::string node::join_obstacle() const {
   const auto current = state();
   const auto kernel = current->kernel.lock();
   if (!current->join_guard || !kernel || members()->phase != phase::joining) return {};
-  return current->join_guard->obstacle(kernel->executor().now());
+  return current->join_guard->blocker(kernel->executor().now());
 }
 
 void node::set_ready() const {

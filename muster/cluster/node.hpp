@@ -29,7 +29,7 @@ class registrations;
 struct attachment;
 struct node_state;
 struct lease_holder_metrics;
-struct lease_news;
+struct lease_update;
 
 /// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node.
 /// The node ends when it leaves the cluster or the system stops. If the system joins again after a leave, the same
@@ -53,7 +53,7 @@ class node {
 
   /// Adds a *lease holder*, an actor that runs singletons or entities (see lease_holder.hpp). The lease holder must
   /// live until the system stops. If `metrics` is set, `metrics` calls it to get the lease holder's metrics.
-  void add_lease_holder(actor_ref<lease_news> lease_holder, std::function<lease_holder_metrics()> metrics = {}) const;
+  void add_lease_holder(actor_ref<lease_update> lease_holder, std::function<lease_holder_metrics()> metrics = {}) const;
 
   /// Returns why the node is not ready, as a phrase such as "it is leaving", or an empty string if it is ready. A ready
   /// node has joined, has a majority if it needs one, has the other members' registrations, has reached its arbiter (if
@@ -72,7 +72,7 @@ class node {
   /// Internal: returns the receptionist keys that begin with `prefix`, unsorted. The future fails with `broken_promise`
   /// if the node ends first.
   [[nodiscard]] std::future<std::vector<key_count>> keys(std::string prefix) const;
-  /// This node's metrics in Prometheus' text format (docs/reference/actor-metrics.md). The call does not wait for any
+  /// This node's metrics in Prometheus' text format (docs/guide/clusters.md). The call does not wait for any
   /// actor.
   [[nodiscard]] std::string metrics() const;
 

@@ -27,7 +27,7 @@ class readiness {
     return {};
   }
   /// Describes the first unmet condition. Empty if all are met.
-  [[nodiscard]] std::string_view obstacle() const noexcept {
+  [[nodiscard]] std::string_view blocker() const noexcept {
     for (const need each : {need::listings, need::arbiter, need::program}) {
       if (awaits(each)) return phrase_of(each);
     }

@@ -19,7 +19,7 @@ namespace muster::cluster {
 
 /// How the registrations that this node sees have changed in one *turn*. In a turn, the node's actor handles a batch of
 /// inputs. Apply all the changes before showing the registrations to anyone.
-struct registration_news {
+struct registration_update {
   enum class reach : std::uint8_t {
     reachable,
     unreachable,
@@ -39,18 +39,18 @@ struct registration_news {
   };
 
   /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
-  std::vector<gossip::change> changes;
+  std::vector<gossip::change> changes{};
   /// The changes in the reachability of nodes; each node starts as reachable. With `keep_majority`, a silent node is
   /// reported as unreachable only when it has certainly stopped serving, so that no other node takes over its work too
   /// early. But while this node's own `serves` is false, all other members are reported as unreachable.
-  std::vector<reachability> nodes;
+  std::vector<reachability> nodes{};
   /// With `keep_majority`: whether this node's own registrations are valid; initially true. While this node cannot be
   /// sure of a majority, they are invalid, and `nodes` reports all peers as unreachable.
-  std::optional<bool> serves;
+  std::optional<bool> serves{};
   /// Set when this node continues under a new incarnation. `changes` then removes each of its registrations from the
   /// old incarnation and adds it to the new one. For many registrations that takes several turns.
-  std::optional<actor_node> new_identity;
-  std::optional<closing> closed;
+  std::optional<actor_node> new_identity{};
+  std::optional<closing> closed{};
   /// True if this node accepts registrations again after `closed`, because it has joined again. It has none of its own
   /// yet.
   bool reopened{false};
@@ -81,11 +81,11 @@ class registration_observer {
   registration_observer& operator=(const registration_observer&) = delete;
   virtual ~registration_observer() = default;
 
-  virtual void handle_news(const registration_news& news) = 0;
+  virtual void handle_update(const registration_update& update) = 0;
 };
 
 /// Reads the cluster's registrations and changes this node's own. Use it only inside the node's actor: in a function
-/// passed to `node::post`, or in `registration_observer::handle_news`.
+/// passed to `node::post`, or in `registration_observer::handle_update`.
 ///
 /// A change is visible through this object immediately. Other nodes and the observers are notified at the end of the
 /// turn.

@@ -61,7 +61,7 @@ class recording_observer final : public registration_observer {
  public:
   using row = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, incarnation
 
-  void handle_news(const registration_news& update) override {
+  void handle_update(const registration_update& update) override {
     ++update_count;
     for (const auto& change : update.changes) {
       row item{std::string{change.key.view()}, to_node(change.origin), std::string{change.entry.path.view()},
@@ -71,12 +71,12 @@ class recording_observer final : public registration_observer {
                                                 change.vanished ? "vanishes" : "appears");
     }
     for (const auto& reachability : update.nodes) {
-      if (reachability.state == registration_news::reach::unreachable) {
+      if (reachability.state == registration_update::reach::unreachable) {
         unreachable.insert(reachability.node);
       } else {
         unreachable.erase(reachability.node);
       }
-      if (reachability.state == registration_news::reach::gone) {
+      if (reachability.state == registration_update::reach::gone) {
         EXPECT_TRUE(std::ranges::none_of(rows, [&](const row& item) { return std::get<1>(item) == reachability.node; }))
             << "the registrations of " << reachability.node.name << " must be removed with the node";
       }

@@ -278,7 +278,8 @@ class memory_network {
       }
       const auto listener = listeners_.find(flight.deliver_to);
       if (listener != listeners_.end() && !is_cut(flight.from, flight.deliver_to)) {
-        listener->second->receiver_->handle_line_frame(flight.from, *flight.frame, flight.authenticated_name);
+        listener->second->receiver_->handle_guest_connection_frame(flight.from, *flight.frame,
+                                                                   flight.authenticated_name);
       }
     }
     is_delivering_ = false;

@@ -46,13 +46,14 @@ class transport_receiver {
   /// Handles an incoming frame. `authenticated_name` is the name in the sender's certificate, or empty if the sender
   /// has presented none.
   virtual void handle_frame(bytes frame, std::string_view authenticated_name) = 0;
-  /// Handles a frame from a *line*: a guest's connection, which carries frames in both directions. Send replies to the
-  /// address `line`.
-  virtual void handle_line_frame(std::string_view /*line*/, bytes frame, std::string_view authenticated_name) {
+  /// Handles a frame from a guest's connection, which carries frames in both directions. Send replies to the
+  /// address `connection`.
+  virtual void handle_guest_connection_frame(std::string_view /*connection*/, bytes frame,
+                                             std::string_view authenticated_name) {
     handle_frame(std::move(frame), authenticated_name);
   }
   /// A guest's connection has closed or could not be opened. `reason` is a phrase for use in an error message.
-  virtual void handle_line_ended(std::string_view /*line*/, std::string_view /*reason*/) {}
+  virtual void handle_guest_connection_ended(std::string_view /*connection*/, std::string_view /*reason*/) {}
   /// A connection to this address broke without a graceful close, or an attempt to connect failed. A refused attempt is
   /// reported by `handle_connection_refused` instead.
   virtual void handle_connection_lost(std::string_view address) = 0;

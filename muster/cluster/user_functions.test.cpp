@@ -48,7 +48,7 @@ TEST(a_posted_function, that_meets_the_end_of_its_node_makes_no_dead_letter) {
 
 TEST(an_observer, that_throws_leaves_the_node_and_other_observers_unharmed) {
   struct throwing_observer final : registration_observer {
-    void handle_news(const registration_news&) override { throw std::runtime_error{"broken"}; }
+    void handle_update(const registration_update&) override { throw std::runtime_error{"broken"}; }
   };
   test_cluster cluster;
   cluster.start_all(3);

@@ -7,11 +7,11 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <mutex>
 #include <span>
 #include <system_error>
 #include <vector>
 
+#include "muster/base/mutex.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::curl {
@@ -26,11 +26,11 @@ int checked(int outcome) {
 
 struct event_loop::inbox {
   const os::file_descriptor wakeup{checked(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK))};
-  std::mutex mutex;
-  std::vector<job> jobs;  ///< guarded by `mutex`
+  checked_mutex mutex;
+  std::vector<job> jobs MUSTER_GUARDED_BY(mutex);
 
   std::vector<job> take() {
-    const std::lock_guard lock{mutex};
+    const mutex_guard lock{mutex};
     return std::exchange(jobs, {});
   }
 };
@@ -47,7 +47,7 @@ event_loop::~event_loop() { inbox_->take(); }
 
 std::function<void(event_loop::job)> event_loop::poster() const {
   return [inbox = inbox_](job action) {
-    const std::lock_guard lock{inbox->mutex};
+    const mutex_guard lock{inbox->mutex};
     inbox->jobs.push_back(std::move(action));
     if (inbox->jobs.size() == 1) ::eventfd_write(inbox->wakeup.get(), 1);
   };

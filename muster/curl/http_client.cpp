@@ -7,12 +7,12 @@
 
 #include <algorithm>
 #include <atomic>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "muster/base/ascii.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/base/url.hpp"
 #include "muster/config/number_text.hpp"
@@ -147,8 +147,8 @@ class curl_client final : public http_client {
   /// The state that the client shares with the DNS resolver's callback, which may outlive the client.
   struct shared_state {
     const curl::multi_handle multi{curl::make_multi_handle()};  ///< keeps the open connection
-    std::mutex mutex;
-    std::optional<result<std::vector<std::string>>> resolved;  ///< guarded by `mutex`
+    checked_mutex mutex;
+    std::optional<result<std::vector<std::string>>> resolved MUSTER_GUARDED_BY(mutex);
   };
 
   /// Waits for a socket or a wake-up. Returns false if the time is up.
@@ -210,7 +210,7 @@ class curl_client final : public http_client {
   }
 
   std::optional<result<std::vector<std::string>>> take_resolved() {
-    const std::lock_guard lock{shared_->mutex};
+    const mutex_guard lock{shared_->mutex};
     return std::exchange(shared_->resolved, std::nullopt);
   }
 
@@ -219,7 +219,7 @@ class curl_client final : public http_client {
   result<std::vector<std::string>> resolve(instant deadline) {
     if (!resolver_) {
       resolver_.emplace().resolve(settings_.server.host, [shared = shared_](const os::resolution& found) {
-        const std::lock_guard lock{shared->mutex};
+        const mutex_guard lock{shared->mutex};
         shared->resolved = found.usable();
         curl_multi_wakeup(shared->multi.get());
       });

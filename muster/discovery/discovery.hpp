@@ -24,7 +24,7 @@ struct service_listing {
 /// blocks.
 class handle {
  public:
-  explicit handle(any_ref agent) : agent_{std::move(agent)} {}
+  explicit handle(any_ref target) : actor_{std::move(target)} {}
 
   /// Registers `instance` for as long as `owner` lives, and replaces the owner's offer with the same name and id. If
   /// the handle works through replicas, the default address is this node's, and the default id is `NODE:PORT`. Fails
@@ -46,7 +46,7 @@ class handle {
   void unsubscribe(std::string_view name, const any_ref& subscriber) const;
 
  private:
-  any_ref agent_;
+  any_ref actor_;
 };
 
 /// Returns a handle that works through the replicas in this cluster. A second call returns the same one. Throws

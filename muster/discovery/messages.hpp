@@ -12,8 +12,9 @@
 #include "muster/message/sendable.hpp"
 #include "muster/receptionist/service_key.hpp"
 
-/// The messages between a program's *agent* and a replica's *gateway* (docs/internals/protocols/agents.md). Any
-/// message may be lost. So an agent repeats its `agent_state`, from which the gateway sees what to request or resend.
+/// The messages between a program's *discovery actor* and a replica's *cluster bridge*
+/// (docs/internals/protocols/agents.md). Any message may be lost. So a discovery actor repeats its `agent_state`, from
+/// which the cluster bridge sees what to request or resend.
 namespace muster::discovery {
 
 /// The size limit for all instances that one program offers. It exists because the program's offers and subscriptions
@@ -21,7 +22,7 @@ namespace muster::discovery {
 inline constexpr std::size_t offered_bytes_max = std::size_t{512} << 10U;
 inline constexpr std::size_t followed_max = 1024;
 
-/// Asks the agent to resend its offers, because the gateway lacks their current version.
+/// Asks the discovery actor to resend its offers, because the cluster bridge lacks their current version.
 struct offers_wanted {
   static constexpr std::string_view message_name = "muster.discovery.offers_wanted";
   static constexpr bool skips_dead_letter = true;
@@ -46,15 +47,15 @@ struct agent_state {
   actor_ref<std::variant<offers_wanted, listing_part>> agent;
   std::uint64_t offers_version{0};
   std::optional<std::vector<service_instance>> offers{};  ///< omitted if this `offers_version` was already sent
-  /// The services that the agent follows through this gateway. Maps each lower-case name to the index of the agent's
-  /// latest listing, or to 0.
+  /// The services that the discovery actor follows through this cluster bridge. Maps each lower-case name to the index
+  /// of the discovery actor's latest listing, or to 0.
   std::map<std::string, std::uint64_t> followed{};
   /// The followed services that the replica should start on demand if they are not running.
   std::vector<std::string> awaited{};
 };
 
-/// The receptionist key under which each replica in a cluster registers its gateway, once the replica is ready to
-/// answer.
+/// The receptionist key under which each replica in a cluster registers its cluster bridge, once the replica is ready
+/// to answer.
 [[nodiscard]] inline service_key<agent_state> gateway_key() { return service_key<agent_state>{"muster.gateway"}; }
 
 }  // namespace muster::discovery

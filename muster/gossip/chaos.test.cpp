@@ -75,7 +75,7 @@ class random_faults {
   /// that made them, 2 one of these at random.
   void start(const std::string& name) {
     const bool is_origin_only = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
-    net_.settings.taken_from = is_origin_only ? news_source::origin_only : news_source::any_member;
+    net_.settings.taken_from = is_origin_only ? update_source::origin_only : update_source::any_member;
     net_.start(name, ++last_incarnation_);
   }
 

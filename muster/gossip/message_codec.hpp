@@ -20,6 +20,10 @@ inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 /// Encodes a message as a version byte, a kind byte (the index in the variant) and the fields. Integers are LEB128,
 /// hashes are 8 bytes little-endian, and texts are preceded by their size. Within a list of operations, a path, type or
 /// actor incarnation is omitted if it equals that of the previous operation.
+///
+/// An operation is a flag byte, the key, the path, the actor's incarnation and the type. Flag 1 marks a removal. Flags
+/// 2, 4 and 8 mean that the path, the incarnation or the type is omitted. The first operation is compared with empty
+/// texts and incarnation 0. tests/golden/gossip-1.hex shows each kind of message.
 [[nodiscard]] bytes encode(const message& content);
 
 /// Decodes a message. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for malformed input.

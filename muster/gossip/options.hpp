@@ -11,7 +11,7 @@ namespace muster::gossip {
 
 /// Selects the members from which this node accepts another node's registrations. The node that made a registration is
 /// its *origin*.
-enum class news_source : std::uint8_t {
+enum class update_source : std::uint8_t {
   any_member,   ///< members relay each other's registrations, so any peer can make up for a lost message
   origin_only,  ///< only from the node that made them; another member's update just triggers a request to that node
 };
@@ -32,11 +32,11 @@ struct options {
   /// Whether a node's registrations are accepted from any member, or only from that node. This setting may differ
   /// between nodes. With TLS, `cluster::join` defaults to `origin_only`, so that no node can forge another's
   /// registrations.
-  news_source taken_from{news_source::any_member};
+  update_source taken_from{update_source::any_member};
 
   // Dissemination.
   /// If more peers than this are up, a change is sent to only a few of them, which relay it. Applies only with
-  /// `news_source::any_member`.
+  /// `update_source::any_member`.
   std::size_t push_peers_max{256};
   std::size_t push_fan_out{8};   ///< above `push_peers_max`: how many peers a node sends its own change to
   std::size_t relay_fan_out{4};  ///< above `push_peers_max`: how many peers a receiver relays a new change to

@@ -113,7 +113,7 @@ class replicator::state {
   [[nodiscard]] bool check_is_known_peer(const origin_id& from, const origin_id& origin, version peer_version);
   /// Whether `options::taken_from` lets this node accept the registrations of `origin` from the peer `from`.
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
-    return options_.taken_from == news_source::any_member || from == origin;
+    return options_.taken_from == update_source::any_member || from == origin;
   }
   /// Checks whether this node needs a new incarnation. `mentioned` must have this node's name. Sets `forgotten_self_`
   /// if the peer `from` has removed this node's incarnation, knows a higher one, or knows operations that this node

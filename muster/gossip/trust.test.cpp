@@ -15,7 +15,7 @@ using std::chrono::seconds;
 class trust : public ::testing::Test {
  protected:
   trust() {
-    net_.settings.taken_from = news_source::origin_only;
+    net_.settings.taken_from = update_source::origin_only;
     net_.on_send = [this](const origin_id& from, const origin_id&, const message& content) {
       count_message(from, content);
     };
@@ -80,7 +80,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
 }
 
 TEST_F(trust, forged_registrations_are_accepted_if_the_news_source_is_any_member) {
-  net_.settings.taken_from = news_source::any_member;
+  net_.settings.taken_from = update_source::any_member;
   net_.start_all(3);
   const registration forged{shared_text{"forged"}, some_entry("/user/forged")};
   net_.inject("B", net_.at("C").id,
@@ -155,7 +155,7 @@ TEST_F(trust, a_newcomer_to_a_large_cluster_soon_gets_all_registrations_from_the
 
 TEST_F(trust, nodes_with_different_trust_settings_converge) {
   for (std::size_t i = 0; i < 8; ++i) {
-    net_.settings.taken_from = i % 2 == 0 ? news_source::origin_only : news_source::any_member;
+    net_.settings.taken_from = i % 2 == 0 ? update_source::origin_only : update_source::any_member;
     net_.settings.push_peers_max = i < 4 ? 64 : 2;
     net_.start(network::name_of(i));
   }

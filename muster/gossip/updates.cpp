@@ -171,7 +171,7 @@ void replicator::state::push_own(ready& out) {
   if (pending.empty() || members_.up_count() == 0) return;
   // Under `origin_only`, nodes do not trust relayed updates, so send to every peer directly.
   const bool sends_to_all =
-      members_.up_count() <= options_.push_peers_max || options_.taken_from == news_source::origin_only;
+      members_.up_count() <= options_.push_peers_max || options_.taken_from == update_source::origin_only;
   const std::uint8_t hops = sends_to_all ? 0 : hops_needed();
   const std::vector<origin_id> to = sends_to_all ? std::vector(members_.up().begin(), members_.up().end())
                                                  : members_.pick(options_.push_fan_out, random_, self_, self_);

@@ -49,6 +49,14 @@ struct message {
 
 /// Encodes messages as a *batch*. A repeated `message_header` (receiver and type name) is replaced by its index in a
 /// small cache. Each batch can be decoded on its own.
+///
+///     batch     message...                                        at most 1,024
+///     message   tag (1) | header, if bit 5 is set | size n and record, if bit 7 is set | size n | content
+///     tag       bits 0-4: a slot of the cache; bit 5: a header follows and fills that slot;
+///               bit 6: the message has credit
+///     header    actor's incarnation n | path | message name       each text begins with its size n
+///
+/// "n" is a number in LEB128. cluster/wire/request_header.hpp describes the record, and message/writer.hpp the content.
 class batch_writer {
  public:
   /// Appends a message to the batch. Its path and type name must not exceed `path_bytes_max` and `name_bytes_max`.

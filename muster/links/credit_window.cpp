@@ -47,6 +47,10 @@ std::optional<progress> credit_window::handle_waiting(instant now) noexcept {
   return marked_ = sent_;
 }
 
+instant credit_window::next_mark_at() const noexcept {
+  return waits_since_ ? *waits_since_ + mark_interval : instant_never;
+}
+
 std::optional<progress> credit_window::mark_last_message() noexcept {
   if (marked_ == sent_ || sent_.count == 0) return std::nullopt;
   return marked_ = sent_;

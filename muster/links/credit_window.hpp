@@ -63,6 +63,8 @@ class credit_window {
   [[nodiscard]] std::optional<progress> handle_waiting(instant now) noexcept;
   [[nodiscard]] std::optional<progress> mark_last_message() noexcept;
   void handle_credit(const progress& credit) noexcept;
+  /// When `handle_waiting` must be called again, unless credit arrives. Call it only after `handle_waiting`.
+  [[nodiscard]] instant next_mark_at() const noexcept;
 
  private:
   progress sent_;
@@ -98,6 +100,8 @@ class credit_table {
   /// Returns a path and a mark (a request for credit) for each actor that has been sent messages since its last mark.
   /// It is rate-limited, and returns nothing if it is called again too soon.
   [[nodiscard]] std::vector<std::pair<std::string_view, progress>> mark_all(instant now);
+  /// When `mark_all` has an effect again.
+  [[nodiscard]] instant next_marks_at() const noexcept { return next_marks_at_; }
 
  private:
   struct path_hash : std::hash<std::string_view> {

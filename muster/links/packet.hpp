@@ -54,6 +54,15 @@ struct packet {
   bool has_records{false};  ///< always set by a node, because 0.9.0 otherwise sends no `message::record` back
 };
 
+/// Appends a packet. "n" is a number in LEB128, and a width in bytes is in parentheses. A batch is described in
+/// batch.hpp, and tests/golden/links-*.hex have examples.
+///
+///     packet    flags (1) | epoch n | round n | oldest n | number n | ack | body
+///     flags     bits 0-1: no body, a batch, a piece of a batch, or its last piece; bit 2: wants an ack;
+///               bit 3: forgotten; bit 4: always set
+///     ack       epoch n | next n | round of a gap n, or 0 | count n | refusal...
+///     refusal   packet n | first message n | count n | reason (1)
+///     reason    0 stopped, 1 full, 2 unhandled, 3 undecodable
 void encode(const packet& content, byte_writer& out);
 /// Decodes a packet, whose body is then a view into `input`. Fails with `corrupt` for malformed input.
 [[nodiscard]] result<packet> decode_packet(byte_view input);

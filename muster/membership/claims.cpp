@@ -1,5 +1,5 @@
 // Merges claims into the member table. A *claim* says that a member is alive, suspect, unreachable or gone for good
-// (a *final* claim). It arrives as recent gossip (*news*), in a copy of a peer's table, or from the member itself.
+// (a *final* claim). It arrives as recent gossip (*updates*), in a copy of a peer's table, or from the member itself.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -63,13 +63,13 @@ participant::protocol::merge_result participant::protocol::merge_about_self(cons
     return {};
   }
   if (claim.counter >= counter) {
-    if (source == claim_source::news && claim.accuser.value() != 0) {
+    if (source == claim_source::update && claim.accuser.value() != 0) {
       awareness_.raise_score();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
     }
     refute(claim.counter);
   }
   return {.accuses_us = true,
-          .calls_us_unreachable = claim.state == claim_state::unreachable && source == claim_source::news};
+          .calls_us_unreachable = claim.state == claim_state::unreachable && source == claim_source::update};
 }
 
 void participant::protocol::refute(std::uint32_t counter) {
@@ -89,7 +89,7 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
     // Accept a removal that comes from a peer's member table only if the member is unreachable here too. After a long
     // partition, the other side's table lists this side's healthy members as removed. If one of them has to rejoin, the
     // other side notifies it directly.
-    if (source == claim_source::news || claim.state == claim_state::left ||
+    if (source == claim_source::update || claim.state == claim_state::left ||
         table_.at(index).state == claim_state::unreachable) {
       remove(index, claim.state);
     }
@@ -102,9 +102,9 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
   const auto member = make_member(claim.name, claim.incarnation, {}, {});
   const bool has_room = departed_.size() < options_.removed_max;
   departed_.add(member, claim.state,
-                now_ + (source == claim_source::news ? options_.removed_horizon
-                                                     : std::min(options_.removed_horizon, sender_ttl)));
-  if (source == claim_source::news && has_room) {
+                now_ + (source == claim_source::update ? options_.removed_horizon
+                                                       : std::min(options_.removed_horizon, sender_ttl)));
+  if (source == claim_source::update && has_room) {
     // Gossip the removal only if `departed_` was not full. A full `departed_` drops records early, so this process
     // could forget the claim, treat it as new when it comes back, and gossip it again forever.
     announce_departure(member, claim.state);
@@ -114,7 +114,7 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
 void participant::protocol::merge_about_member(slot index, const claim& claim, claim_source source) {
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
-    if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
+    if (majority_lease_ && source == claim_source::update && claim.state == claim_state::unreachable) {
       // The sender's claim that the member is unreachable is stale, so gossip the newer state. Otherwise the sender
       // may conclude that the member has stopped serving, and take over its work, such as a singleton.
       announce(index);
@@ -148,7 +148,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
       // If a peer's table calls a member unreachable that is alive in ours, ask the member to refute the claim. Accept
       // the claim only if it has a higher refutation counter. After a partition, the other side lists all members of
       // this side as unreachable, and accepting that would make healthy members flap.
-      if (source != claim_source::news && !is_newer && entry.state == claim_state::alive) {
+      if (source != claim_source::update && !is_newer && entry.state == claim_state::alive) {
         probes_.challenge(entry.member, now_);
       } else if (is_newer || entry.state != claim_state::unreachable) {
         set_unreachable(index, claim.counter);
@@ -321,16 +321,17 @@ void participant::protocol::remove(slot index, claim_state state) {
 
 void participant::protocol::announce(slot index, incarnation accuser) {
   const auto& entry = table_.at(index);
-  queue_news({.member = entry.member, .state = entry.state, .counter = entry.counter, .accuser = accuser, .ttl_s = 0});
+  queue_update(
+      {.member = entry.member, .state = entry.state, .counter = entry.counter, .accuser = accuser, .ttl_s = 0});
 }
 
 void participant::protocol::announce_departure(const member_ptr& member, claim_state state) {
   const auto horizon = std::chrono::duration_cast<std::chrono::seconds>(options_.removed_horizon);
-  queue_news({.member = member,
-              .state = state,
-              .counter = 0,
-              .accuser = {},
-              .ttl_s = static_cast<std::uint32_t>(horizon.count())});
+  queue_update({.member = member,
+                .state = state,
+                .counter = 0,
+                .accuser = {},
+                .ttl_s = static_cast<std::uint32_t>(horizon.count())});
 }
 
 void participant::protocol::emit(event_kind kind, const member_ptr& member) {

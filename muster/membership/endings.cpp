@@ -22,7 +22,7 @@ constexpr std::size_t rejoin_extra_seeds_max = 8;
 void participant::protocol::send_removed_notice(departed::record& target, std::string_view address, bool is_answer) {
   if (address.empty() || (!is_answer && target.notified_at && now_ - *target.notified_at < notice_interval)) return;
   target.notified_at = now_;
-  removed_notice out{.sender = own_introduction(),
+  removed_notice out{.sender = own_sender_info(),
                      .side_size = table_.reachable(),
                      .side_lowest = lowest_reachable_address(),
                      .is_answer = is_answer,
@@ -42,7 +42,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
     out.successor_name = successor.name;
     out.successor_address = successor.address;
   }
-  send_without_news(/*to=*/nullptr, address, target.member->incarnation, out, traffic::bulk);
+  send_without_updates(/*to=*/nullptr, address, target.member->incarnation, out, traffic::bulk);
 }
 
 void participant::protocol::handle_removed_notice(const message& message, const removed_notice& notice,
@@ -126,7 +126,7 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view i
 
 void participant::protocol::end() {
   phase_ = phase::ended;
-  news_.clear();
+  updates_.clear();
   probes_.clear();
   seeds_.clear_hellos();
 }
@@ -156,13 +156,13 @@ void participant::protocol::handle_leave(instant now) {
   // member. The notice uses the same connection, so it arrives after the `hello`.
   const auto called = seeds_.contacted_non_members();
   const message farewell{
-      .from = header_to(incarnation{}), .body = gossip{}, .news = {final_claim(*self_, claim_state::left)}};
+      .from = header_to(incarnation{}), .body = gossip{}, .updates = {final_claim(*self_, claim_state::left)}};
   for (const std::string& address : called) post(/*to=*/nullptr, address, traffic::bulk, encode(farewell));
   // In a small cluster, notify every member of our leave directly. The few members that we ask to confirm it may be
   // about to leave too, and would then not gossip it.
   table_.for_each([&](slot index) {
     if (index == member_table::self || table_.size() > farewells_max || !is_eligible(index)) return;
-    send(table_.at(index).member, gossip{}, traffic::gossip, farewell.news.front());
+    send(table_.at(index).member, gossip{}, traffic::gossip, farewell.updates.front());
   });
 
   continue_leave();

@@ -17,9 +17,9 @@ void participant::protocol::continue_link_check(slot index) {
   if (!target) return;
   set_timer(now_ + options_.probe_timeout, timer_kind::link_check, index);
   if (table_.at(index).knows_us) return send(target, ping{.sequence = ++sequence_}, traffic::probe);
-  send_without_news(target, /*address=*/{}, target->incarnation,
-                    hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = own_introduction()},
-                    traffic::probe);
+  send_without_updates(target, /*address=*/{}, target->incarnation,
+                       hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = own_sender_info()},
+                       traffic::probe);
 }
 
 }  // namespace muster::membership

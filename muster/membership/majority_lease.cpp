@@ -91,7 +91,7 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
            is_majority(voter_set::all, agrees, own_tie_break());
   }
   // If long-standing members were removed but may still be running, the members that have answered must outnumber them.
-  // This covers members that were removed before this process met them, which `vote_ledger` can never prove to have
+  // This covers members that were removed before this process met them, which `vote_tracker` can never prove to have
   // stopped.
   const auto answering_count = std::ranges::count_if(
       voters_, [](const auto& entry) { return entry.second.has_answered && !entry.second.is_stopped; });
@@ -145,7 +145,7 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   std::erase_if(absent_voters_, matches);
   votes_.add(member, now);
   // Ping all members soon, so that they learn of the new member. Its vote counts for us in a conflict with another
-  // member only once that member knows it; see `vote_ledger`.
+  // member only once that member knows it; see `vote_tracker`.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};

@@ -12,7 +12,7 @@
 #include "muster/membership/member.hpp"
 #include "muster/membership/member_table.hpp"
 #include "muster/membership/options.hpp"
-#include "muster/membership/vote_ledger.hpp"
+#include "muster/membership/vote_tracker.hpp"
 
 namespace muster::membership {
 
@@ -26,7 +26,7 @@ namespace muster::membership {
 /// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
 /// This majority decides which side of a split continues. But two members with different member tables can each find a
-/// majority. So `vote_ledger` also keeps one count of votes against every other member: it compares the members that
+/// majority. So `vote_tracker` also keeps one count of votes against every other member: it compares the members that
 /// side with this participant and those that side with that member. As a result, while this participant serves and has
 /// silenced a member, that member cannot win its own count and does not serve.
 class majority_lease {
@@ -75,7 +75,7 @@ class majority_lease {
   /// Records that the member reports itself as established: it has seen the cluster stable for `majority_delay`.
   void set_says_established(slot index) { voters_.at(index).says_established = true; }
 
-  [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
+  [[nodiscard]] vote_tracker& votes() noexcept { return votes_; }
   /// Whether this process may answer a ping from `asker` with a vote that `asker` may serve. It may not while it cannot
   /// reach a majority, while it waits for its old cluster after a rejoin, or shortly after `asker` was unreachable for
   /// a lease or longer.
@@ -88,9 +88,9 @@ class majority_lease {
   struct vote_request {
     std::uint64_t sequence{0};
     instant sent_at;
-    bool is_ping{false};                               ///< false for a `hello`, which carries no `statements`
-    bool is_partial{false};                            ///< some `statements` did not fit into the ping
-    std::vector<vote_ledger::statement> statements{};  ///< what the ping says about other members
+    bool is_ping{false};                                ///< false for a `hello`, which carries no `statements`
+    bool is_partial{false};                             ///< some `statements` did not fit into the ping
+    std::vector<vote_tracker::statement> statements{};  ///< what the ping says about other members
   };
   /// Returns the members that are due for a ping, whose answer renews their vote for this process. Call
   /// `record_request` for each.
@@ -142,7 +142,7 @@ class majority_lease {
   };
   /// A long-standing (established) member that was removed while this process had no majority. It may still be alive on
   /// the other side of a partition, so it counts as a vote against this process. That ends when this process has a
-  /// majority despite that vote, or when `vote_ledger` proves that the member has stopped serving.
+  /// majority despite that vote, or when `vote_tracker` proves that the member has stopped serving.
   struct absent_voter {
     std::string name;
     std::string address;
@@ -204,7 +204,7 @@ class majority_lease {
   // While this process is trying to rejoin, the size that its cluster had; otherwise 0. Until it has found that cluster
   // again, the process has no majority, and votes for no other member.
   std::size_t former_size_;
-  vote_ledger votes_;
+  vote_tracker votes_;
   instant next_deadline_{instant::min()};
 };
 

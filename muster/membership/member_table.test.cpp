@@ -14,8 +14,8 @@
 #include "muster/membership/departed.hpp"
 #include "muster/membership/member_pool.hpp"
 #include "muster/membership/message_codec.hpp"
-#include "muster/membership/news_queue.hpp"
 #include "muster/membership/suspicion.hpp"
+#include "muster/membership/update_queue.hpp"
 
 namespace muster::membership {
 namespace {
@@ -195,13 +195,13 @@ TEST(departed, drop_the_record_closest_to_expiry_when_full) {
 
 // --- the queue of news (changes to gossip about) ---
 
-news_queue::item news_of(const member_ptr& member, claim_state state = claim_state::alive) {
+update_queue::item updates_of(const member_ptr& member, claim_state state = claim_state::alive) {
   return {.member = member, .state = state, .counter = 0, .accuser = {}, .ttl_s = 0};
 }
 
 /// Fills one message of `space_bytes` bytes from the queue, and returns the names of the members that it mentions. The
 /// queue drops an item after `transmissions_max` transmissions.
-std::vector<std::string> take_names(news_queue& queue, std::size_t space_bytes, std::size_t transmissions_max) {
+std::vector<std::string> take_names(update_queue& queue, std::size_t space_bytes, std::size_t transmissions_max) {
   std::vector<claim> out;
   queue.take(out, space_bytes);
   std::vector<std::string> names;
@@ -213,25 +213,25 @@ std::vector<std::string> take_names(news_queue& queue, std::size_t space_bytes, 
 }
 
 TEST(news, sent_least_goes_first_and_then_the_newest) {
-  news_queue queue;
+  update_queue queue;
   const auto first = test_member(1);
   const auto second = test_member(2);
   const auto third = test_member(3);
-  const std::size_t space_bytes = encoded_bytes(to_claim(news_of(first)));
-  queue.put(news_of(first));
+  const std::size_t space_bytes = encoded_bytes(to_claim(updates_of(first)));
+  queue.put(updates_of(first));
   EXPECT_EQ(take_names(queue, space_bytes, /*transmissions_max=*/10), std::vector<std::string>{"n1"});
-  queue.put(news_of(second));
-  queue.put(news_of(third));
+  queue.put(updates_of(second));
+  queue.put(updates_of(third));
   EXPECT_EQ(take_names(queue, space_bytes, 10), std::vector<std::string>{"n3"});
   EXPECT_EQ(take_names(queue, 2 * space_bytes, 10), (std::vector<std::string>{"n2", "n3"}));
 }
 
 TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count) {
-  news_queue queue;
+  update_queue queue;
   const auto member = test_member(1);
-  queue.put(news_of(member));
+  queue.put(updates_of(member));
   EXPECT_EQ(take_names(queue, /*space_bytes=*/1000, /*transmissions_max=*/2).size(), 1U);
-  queue.put(news_of(member, claim_state::unreachable));
+  queue.put(updates_of(member, claim_state::unreachable));
   EXPECT_EQ(queue.size(), 1U) << "one item for each incarnation";
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
@@ -239,11 +239,11 @@ TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count
 }
 
 TEST(news, that_does_not_fit_stays_queued_and_no_item_appears_twice_in_one_message) {
-  news_queue queue;
+  update_queue queue;
   std::vector<member_ptr> members;
   for (std::uint64_t i = 0; i < 100; ++i) {
     members.push_back(test_member(i));
-    queue.put(news_of(members.back()));
+    queue.put(updates_of(members.back()));
   }
   const auto names = take_names(queue, /*space_bytes=*/500, /*transmissions_max=*/10);
   EXPECT_GT(names.size(), 10U);
@@ -266,7 +266,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
   };
   std::vector<model_item> model;
   std::uint64_t age = 1'000'000;
-  news_queue queue;
+  update_queue queue;
   constexpr std::size_t transmissions_max = 3;
   for (std::uint64_t step = random.below(300); step > 0; --step) {
     if (random.chance(2, 3)) {
@@ -274,7 +274,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
       const auto state = random.chance(1, 2) ? claim_state::alive : claim_state::unreachable;
       std::erase_if(model, [&](const model_item& entry) { return entry.member == member; });
       model.push_back({0, --age, member, state});
-      queue.put(news_of(member, state));
+      queue.put(updates_of(member, state));
       continue;
     }
     std::ranges::sort(model, {}, [](const model_item& entry) { return std::pair{entry.transmissions, entry.age}; });
@@ -283,7 +283,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
     const std::size_t initial_space_bytes = space_bytes;
     std::vector<std::string> expected;
     for (model_item& item : model) {
-      const std::size_t claim_bytes = encoded_bytes(to_claim(news_of(item.member, item.state)));
+      const std::size_t claim_bytes = encoded_bytes(to_claim(updates_of(item.member, item.state)));
       if (claim_bytes > space_bytes) {
         if (--skips_left == 0) break;
         continue;

@@ -36,7 +36,7 @@ bool is_handshake(kind value) {
   return value == kind::hello || value == kind::refused || value == kind::removed_notice;
 }
 
-bool carries_news(kind value) { return value <= kind::gossip; }
+bool carries_updates(kind value) { return value <= kind::gossip; }
 
 std::size_t varint_bytes(std::uint64_t value) noexcept {
   return value == 0 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
@@ -79,7 +79,7 @@ incarnation get_incarnation(byte_reader& in, bool may_be_zero = false) {
   return value;
 }
 
-// --- claims and introductions, which several kinds of message contain ---
+// --- claims and `sender_info`, which several kinds of message contain ---
 
 void put(byte_writer& out, const claim& claim) {
   const bool has_address = !is_final(claim.state) && !claim.address.empty();
@@ -141,17 +141,17 @@ std::vector<claim> get_claims(byte_reader& in) {
   return out;
 }
 
-void put(byte_writer& out, const introduction& introduction) {
-  out.string(introduction.cluster);
-  out.u8(introduction.versions.min);
-  out.u8(introduction.versions.max);
-  out.string(introduction.address);
-  out.blob(introduction.meta);
-  out.size(introduction.counter);
+void put(byte_writer& out, const sender_info& sender) {
+  out.string(sender.cluster);
+  out.u8(sender.versions.min);
+  out.u8(sender.versions.max);
+  out.string(sender.address);
+  out.blob(sender.meta);
+  out.size(sender.counter);
 }
 
-introduction get_introduction(byte_reader& in) {
-  introduction out;
+sender_info get_sender_info(byte_reader& in) {
+  sender_info out;
   out.cluster = get_text(in, cluster_bytes_max);
   out.versions.min = in.u8();
   out.versions.max = in.u8();
@@ -217,7 +217,7 @@ hello get_hello(byte_reader& in) {
   hello out;
   out.purpose = get_enum(in, /*last=*/hello_purpose::compare);
   out.sequence = in.size();
-  out.sender = get_introduction(in);
+  out.sender = get_sender_info(in);
   out.root = in.u64();
   if (in.at_end() || in.u8() != search_tag) return out;
   out.search = {.lost_key = in.u64(), .lost_name = in.u64()};
@@ -236,7 +236,7 @@ refused get_refused(byte_reader& in) {
   refused out;
   out.sequence = in.size();
   out.reason = get_enum(in, /*last=*/refusal::full);
-  out.sender = get_introduction(in);
+  out.sender = get_sender_info(in);
   return out;
 }
 
@@ -252,7 +252,7 @@ void put(byte_writer& out, const digest& digest) {
 digest get_digest(byte_reader& in) {
   digest out;
   out.sequence = in.size();
-  out.sender = get_introduction(in);
+  out.sender = get_sender_info(in);
   const std::size_t count = in.count(/*item_bytes_min=*/8);
   if (count > buckets_max || (count != 0 && !std::has_single_bit(count))) {
     in.set_failed();
@@ -281,7 +281,7 @@ void put(byte_writer& out, const records& part) {
 records get_records(byte_reader& in) {
   records out;
   out.sequence = in.size();
-  out.sender = get_introduction(in);
+  out.sender = get_sender_info(in);
   out.is_last = get_bool(in);
   out.bucket_count = in.u8();
   if (out.bucket_count != 0) {
@@ -308,7 +308,7 @@ void put(byte_writer& out, const removed_notice& notice) {
 }
 removed_notice get_removed_notice(byte_reader& in) {
   removed_notice out;
-  out.sender = get_introduction(in);
+  out.sender = get_sender_info(in);
   out.side_size = in.size();
   out.side_lowest = get_text(in, address_bytes_max, /*may_be_empty=*/true);
   out.is_answer = get_bool(in);
@@ -351,7 +351,7 @@ bytes encode(const message& message) {
         out.u64(message.from.incarnation.value());
         out.u64(message.from.to.value());  // `from` is the whole header; `to` is the receiver's incarnation
         put(out, content);
-        if (carries_news(message_kind)) put(out, message.news);
+        if (carries_updates(message_kind)) put(out, message.updates);
       },
       message.body);
   return std::move(out).take();
@@ -393,7 +393,7 @@ result<message> decode(byte_view input) {
   auto content = get_body(in, message_kind);
   if (!content) return fail(std::move(content).error());
   out.body = *std::move(content);
-  if (carries_news(message_kind)) out.news = get_claims(in);
+  if (carries_updates(message_kind)) out.updates = get_claims(in);
   if (version == handshake_version && !in.failed()) {
     return out;  // ignore any remaining bytes: a newer build may have appended fields
   }

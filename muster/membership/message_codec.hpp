@@ -8,6 +8,31 @@
 #include "muster/base/result.hpp"
 #include "muster/membership/messages.hpp"
 
+/// The wire format. Integers are LEB128, or little-endian if a width in bytes follows in parentheses. Strings and blobs
+/// are preceded by their size, and bounds.hpp has the largest sizes. An enum is one byte, numbered from 0.
+///
+///     message   version (1) | kind (1) | sender's name | sender's incarnation (8) |
+///               receiver's incarnation (8, 0: any) | body | updates
+///     updates   count | claim...                     ping, ack, ping_request, nack and gossip only
+///     claim     flags (1) | name | incarnation (8) | rest
+///     flags     bits 0-2: alive, suspect, unreachable, left or removed; bit 3: has address and meta
+///     rest      if left or removed: seconds for which the claim is remembered
+///               otherwise: counter | accuser's incarnation (8), if suspect | address and meta, if bit 3 is set
+///
+/// tests/golden/membership-1.hex shows the body of each kind, and membership-2.hex what a search appends to a `hello`.
+/// In `records`, a 128-bit mask of the wanted buckets follows `bucket_count`, unless that is 0.
+///
+/// Two claims carry other information:
+/// - An `ack` says that its sender is established with the claim that a member named "established", of incarnation 1
+///   and without an address, is alive.
+/// - A table ends with a claim about a member named "waiting" while its sender waits for its cluster (seed_wait.hpp).
+///   The counter holds the remaining milliseconds.
+///
+/// A table's hashes use mix, the finalizer of splitmix64:
+/// - A member's key is mix(FNV-1a-64(name) ^ mix(incarnation)).
+/// - A member's entry is mix(key ^ mix(2 * counter + u + 1)), where u is 1 for an unreachable member and otherwise 0.
+/// - With c buckets, bucket i is the XOR of the entries with key mod c = i.
+/// - The root (the whole table's hash) is the XOR of all entries and of mix(number of members).
 namespace muster::membership {
 
 /// The protocol versions that this build speaks. Each message carries one of them, or `handshake_version`.
@@ -27,7 +52,7 @@ inline constexpr std::uint8_t handshake_version = 0;
 /// use `encoded_bytes` to decide how many claims fit into the message.
 [[nodiscard]] bytes encode(const message& message);
 
-/// How many bytes a claim takes in `message::news` or `records::table`.
+/// How many bytes a claim takes in `message::updates` or `records::table`.
 [[nodiscard]] std::size_t encoded_bytes(const claim& claim) noexcept;
 
 /// Decodes a message. The strings and blobs in the result are views into `input`. Fails with `incompatible` for an

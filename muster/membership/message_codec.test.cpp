@@ -63,7 +63,7 @@ class generator {
     return out;
   }
 
-  membership::introduction introduction() {
+  membership::sender_info introduction() {
     return {.cluster = text(1, cluster_bytes_max),
             .versions = {static_cast<std::uint8_t>(up_to(255)), static_cast<std::uint8_t>(up_to(255))},
             .address = text(1, address_bytes_max),
@@ -111,7 +111,7 @@ class generator {
         break;
       }
     }
-    if (kind <= 4) out.news = claims();  // the other kinds carry no news
+    if (kind <= 4) out.updates = claims();  // the other kinds carry no news
     return out;
   }
 
@@ -152,22 +152,22 @@ RC_GTEST_PROP(message_codec, rejects_or_round_trips_corrupted_bytes, ()) {
 
 RC_GTEST_PROP(message_codec, encoded_bytes_equals_the_size_of_the_encoded_claim, ()) {
   generator source;
-  message message{.from = {.name = "a", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}};
+  message message{.from = {.name = "a", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .updates = {}};
   const std::size_t before = encode(message).size();
-  message.news.push_back(source.claim());
-  RC_ASSERT(encode(message).size() == before + encoded_bytes(message.news[0]));
+  message.updates.push_back(source.claim());
+  RC_ASSERT(encode(message).size() == before + encoded_bytes(message.updates[0]));
 }
 
 // --- the wire format (docs/internals/protocols/membership.md), which must not change, because other builds read it ---
 
 const bytes meta{0xaa};
 const header a_to_b{.name = "a", .incarnation = incarnation{0x0102030405060708}, .to = incarnation{9}};
-const introduction introduction_of_a{
+const sender_info introduction_of_a{
     .cluster = "shop", .versions = {1, 1}, .address = "x:1", .meta = meta, .counter = 300};
 
 TEST(membership_golden_file, holds_every_kind_of_message) {
   const auto message_of = [](body content, std::vector<claim> news = {}) {
-    return message{.from = a_to_b, .body = std::move(content), .news = std::move(news)};
+    return message{.from = a_to_b, .body = std::move(content), .updates = std::move(news)};
   };
   const std::vector<claim> news{
       {.state = claim_state::alive,
@@ -211,7 +211,7 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
 TEST(membership_golden_file, holds_a_hello_that_is_a_search) {
   const search lost{.lost_key = 0x21, .lost_name = 0x22, .seeds = {0x23, 0x24}};
   const message sent{
-      .from = a_to_b, .body = hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0x11, lost}, .news = {}};
+      .from = a_to_b, .body = hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0x11, lost}, .updates = {}};
   tests::expect_golden<message>("membership-2", {{"search", sent}}, encode,
                                 [](const bytes& content) { return decode(content); });
 }
@@ -227,16 +227,16 @@ TEST(message_bytes, the_hash_of_a_name_and_incarnation_is_the_same_in_every_buil
 
 TEST(message_codec, accepts_extra_bytes_from_a_newer_version_after_a_hello_but_not_after_a_ping) {
   bytes content =
-      encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0}, .news = {}});
+      encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0}, .updates = {}});
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));
-  content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
+  content = encode({.from = a_to_b, .body = ping{7}, .updates = {}});
   content.push_back(0);
   EXPECT_EQ(decode(content).error().code, errc::corrupt);
 }
 
 TEST(message_codec, writes_version_1_and_reads_the_same_bytes_as_version_2) {
-  const bytes written = encode({.from = a_to_b, .body = ping{7}, .news = {}});
+  const bytes written = encode({.from = a_to_b, .body = ping{7}, .updates = {}});
   EXPECT_EQ(written[0], 1);
   bytes newer = written;
   newer[0] = 2;
@@ -244,7 +244,7 @@ TEST(message_codec, writes_version_1_and_reads_the_same_bytes_as_version_2) {
 }
 
 TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
-  bytes content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
+  bytes content = encode({.from = a_to_b, .body = ping{7}, .updates = {}});
   content[0] = supported_versions.max + 1;  // byte 0 is the version, byte 1 the kind
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = 1;
@@ -259,23 +259,23 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 TEST(message_codec, refuses_fields_beyond_their_bounds) {
   const std::string long_name(name_bytes_max + 1, 'n');
   EXPECT_FALSE(decode(
-      encode({.from = {.name = long_name, .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}})));
+      encode({.from = {.name = long_name, .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .updates = {}})));
   EXPECT_FALSE(
-      decode(encode({.from = {.name = "", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}})))
+      decode(encode({.from = {.name = "", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .updates = {}})))
       << "a name has at least one byte";
   EXPECT_FALSE(
-      decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .body = gossip{}, .news = {}})))
+      decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .body = gossip{}, .updates = {}})))
       << "no process has the incarnation 0";
-  introduction oversized = introduction_of_a;
+  sender_info oversized = introduction_of_a;
   const std::string long_address(address_bytes_max + 1, 'a');
   oversized.address = long_address;
   EXPECT_FALSE(
-      decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, oversized, /*root=*/0}, .news = {}})));
+      decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, oversized, /*root=*/0}, .updates = {}})));
   EXPECT_FALSE(decode(bytes(any_message_bytes_max + 1, 1)));
 }
 
 TEST(message_codec, rejects_a_count_that_the_message_cannot_hold) {
-  bytes content = encode({.from = a_to_b, .body = gossip{}, .news = {}});
+  bytes content = encode({.from = a_to_b, .body = gossip{}, .updates = {}});
   content.back() = 0xff;  // the last byte is the number of claims; turn it into a huge varint
   content.insert(content.end(), {0xff, 0xff, 0xff, 0x0f});
   EXPECT_EQ(decode(content).error().code, errc::corrupt);

@@ -13,7 +13,7 @@ bool operator==(const claim& left, const claim& right) noexcept {
          left.accuser == right.accuser && left.ttl_s == right.ttl_s;
 }
 
-bool operator==(const introduction& left, const introduction& right) noexcept {
+bool operator==(const sender_info& left, const sender_info& right) noexcept {
   return left.cluster == right.cluster && left.versions == right.versions && left.address == right.address &&
          std::ranges::equal(left.meta, right.meta) && left.counter == right.counter;
 }

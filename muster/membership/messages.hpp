@@ -58,16 +58,16 @@ struct version_range {
 };
 
 /// The data, besides the header, that a non-member sends to become a member.
-struct introduction {
+struct sender_info {
   std::string_view cluster;
   version_range versions;
   std::string_view address;
   byte_view meta;
   std::uint32_t counter{0};  ///< the sender's refutation counter; see `claim::counter`
-  friend bool operator==(const introduction& left, const introduction& right) noexcept;
+  friend bool operator==(const sender_info& left, const sender_info& right) noexcept;
 };
 
-// --- Accepted from members only, except for a sender's own leave notice. Each ends with `message::news`. ---
+// --- Accepted from members only, except for a sender's own leave notice. Each ends with `message::updates`. ---
 
 /// A direct probe, answered by `ack`.
 struct ping {
@@ -96,7 +96,7 @@ struct nack {
   friend bool operator==(const nack&, const nack&) = default;
 };
 
-/// A message with an empty body, sent only to carry the gossip in `message::news`.
+/// A message with an empty body, sent only to carry the gossip in `message::updates`.
 struct gossip {
   friend bool operator==(const gossip&, const gossip&) = default;
 };
@@ -122,7 +122,7 @@ struct search {
 struct hello {
   hello_purpose purpose{};
   std::uint64_t sequence{0};
-  introduction sender;
+  sender_info sender;
   std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
   /// Set if the hello tries to heal a partition, and goes to an unreachable or removed member's last known address, or
   /// to a seed that was added for a rejoin.
@@ -142,7 +142,7 @@ enum class refusal : std::uint8_t {
 struct refused {
   std::uint64_t sequence{0};
   refusal reason{};
-  introduction sender;  ///< the refusing process
+  sender_info sender;  ///< the refusing process
   friend bool operator==(const refused&, const refused&) = default;
 };
 
@@ -151,7 +151,7 @@ struct refused {
 /// power of two, or zero if the sender's table has the hash `hello::root`.
 struct digest {
   std::uint64_t sequence{0};
-  introduction sender;
+  sender_info sender;
   std::vector<std::uint64_t> buckets;
   friend bool operator==(const digest&, const digest&) = default;
 };
@@ -162,7 +162,7 @@ inline constexpr std::size_t buckets_max = 128;
 /// finds the missing claims.
 struct records {
   std::uint64_t sequence{0};  ///< the sequence number of the `hello` or `digest` that it answers
-  introduction sender;
+  sender_info sender;
   bool is_last{true};
   /// If this is not 0, the receiver divides its table into this many buckets and sends back the wanted ones.
   /// `wanted_low` and `wanted_high` together have one bit for each bucket, with bucket 0 in the lowest bit.
@@ -178,7 +178,7 @@ struct records {
 /// After a long network partition, each side has removed the other. `side_size` and `side_lowest` then decide which
 /// side must rejoin: the smaller one, or at equal sizes the one whose lowest address is higher.
 struct removed_notice {
-  introduction sender;
+  sender_info sender;
   std::uint64_t side_size{0};         ///< how many members the sender reaches, itself included
   std::string_view side_lowest;       ///< the lowest address among the members that the sender reaches
   bool is_answer{false};              ///< this notice answers one that the receiver sent
@@ -193,7 +193,7 @@ using body = std::variant<ping, ack, ping_request, nack, gossip, hello, refused,
 struct message {
   header from;  ///< also holds the intended receiver, `from.to`
   membership::body body;
-  std::vector<claim> news;  ///< piggybacked gossip; only in the kinds of message that require membership
+  std::vector<claim> updates;  ///< piggybacked gossip; only in the kinds of message that require membership
   friend bool operator==(const message&, const message&) = default;
 };
 

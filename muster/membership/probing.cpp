@@ -42,9 +42,9 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
   const probe& probe = probes_.at(sequence);
   const member_ptr target = probe.target;
   if (probe.is_hello) {
-    send_without_news(target, /*address=*/{}, target->incarnation,
-                      hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
-                      traffic::probe);
+    send_without_updates(target, /*address=*/{}, target->incarnation,
+                         hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_sender_info()},
+                         traffic::probe);
     return;
   }
   // If only another member's table lists the target as suspect or unreachable (`is_challenge`), build a suspicion for

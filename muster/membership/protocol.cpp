@@ -175,7 +175,7 @@ header participant::protocol::header_to(incarnation to) const noexcept {
   return {.name = self_->name, .incarnation = self_->incarnation, .to = to};
 }
 
-introduction participant::protocol::own_introduction() const noexcept {
+sender_info participant::protocol::own_sender_info() const noexcept {
   return {.cluster = options_.cluster,
           .versions = supported_versions,
           .address = self_->address,
@@ -190,19 +190,19 @@ void participant::protocol::post(member_ptr to, std::string address, traffic kin
       {.to = std::move(to), .address = std::move(address), .kind = kind, .content = std::move(content)});
 }
 
-std::size_t participant::protocol::news_bytes_max() const noexcept {
+std::size_t participant::protocol::update_bytes_max() const noexcept {
   return options_.message_bytes_max - overhead_bytes - self_->name.size();
 }
 
 void participant::protocol::send(const member_ptr& to, body payload, traffic kind,
                                  const std::optional<claim>& first_claim, std::span<const claim> extra_claims) {
-  message out{.from = header_to(to->incarnation), .body = std::move(payload), .news = {}};
-  std::size_t bytes_left = news_bytes_max();
+  message out{.from = header_to(to->incarnation), .body = std::move(payload), .updates = {}};
+  std::size_t bytes_left = update_bytes_max();
   bool all_fit = true;
   const auto append = [&](const std::optional<claim>& claim) {
     if (claim && encoded_bytes(*claim) <= bytes_left) {
       bytes_left -= encoded_bytes(*claim);
-      out.news.push_back(*claim);
+      out.updates.push_back(*claim);
     } else if (claim) {
       all_fit = false;
     }
@@ -223,17 +223,17 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   // did not all fit. An `ack` would confirm every claim that it does not correct.
   if (is_vote && !all_fit) out.body = gossip{};
   if (is_vote && majority_lease_->is_self_established()) append(established_mark);
-  news_.take(out.news, bytes_left);
+  updates_.take(out.updates, bytes_left);
   bytes content = encode(out);
   // Count this transmission. A claim leaves the queue after `retransmit_factor` * ceil(log10(members + 1)) of them.
-  news_.mark_sent(options_.retransmit_factor *
-                  static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
+  updates_.mark_sent(options_.retransmit_factor *
+                     static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
   post(to, /*address=*/{}, kind, std::move(content));
 }
 
-void participant::protocol::send_without_news(const member_ptr& to, std::string_view address,
-                                              incarnation to_incarnation, body content, traffic kind) {
-  const message out{.from = header_to(to_incarnation), .body = std::move(content), .news = {}};
+void participant::protocol::send_without_updates(const member_ptr& to, std::string_view address,
+                                                 incarnation to_incarnation, body content, traffic kind) {
+  const message out{.from = header_to(to_incarnation), .body = std::move(content), .updates = {}};
   post(to, to ? std::string{} : std::string{address}, kind, encode(out));
 }
 
@@ -244,15 +244,15 @@ bytes participant::protocol::introduction_to(const member& target) {
   return encode(message{
       .from = header_to(target.incarnation),
       .body =
-          hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = own_introduction(), .root = 0},
-      .news = {}});
+          hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = own_sender_info(), .root = 0},
+      .updates = {}});
 }
 
-void participant::protocol::queue_news(news_queue::item news) {
+void participant::protocol::queue_update(update_queue::item update) {
   if (table_.size() <= 1) {
     return;  // Without peers there is nothing to gossip to. A new peer gets the whole table anyway.
   }
-  news_.put(std::move(news));
+  updates_.put(std::move(update));
   if (next_gossip_ == instant_never) {
     // If the last gossip was at least one interval ago, gossip at once. An isolated change then spreads without delay.
     next_gossip_ = last_gossip_ == instant::min() ? now_ : std::max(now_, last_gossip_ + options_.gossip_interval);
@@ -266,15 +266,15 @@ void participant::protocol::gossip_now() {
   const auto is_eligible = [&](slot index) {
     return table_.at(index).state != claim_state::unreachable && !std::ranges::contains(targets, index);
   };
-  while (targets.size() < options_.gossip_fanout && !news_.empty()) {
+  while (targets.size() < options_.gossip_fanout && !updates_.empty()) {
     const slot index = table_.pick(random_, is_eligible);
     if (index == none) break;
     targets.push_back(index);
     send(table_.at(index).member, gossip{}, traffic::gossip);
   }
   if (targets.empty()) {
-    news_.clear();
-  } else if (!news_.empty()) {
+    updates_.clear();
+  } else if (!updates_.empty()) {
     next_gossip_ = now_ + options_.gossip_interval;
   }
 }
@@ -306,7 +306,7 @@ membership::status participant::protocol::status() const {
           .suspected = table_.suspected(),
           .unreachable = table_.unreachable(),
           .remembered = departed_.size(),
-          .pending_news = news_.size(),
+          .pending_updates = updates_.size(),
           .awareness = awareness_.score(),
           .size_to_remember = majority_lease_ ? majority_lease_->size_to_remember() : 0,
           .counters = counters_};

@@ -17,11 +17,11 @@
 #include "muster/membership/majority_lease.hpp"
 #include "muster/membership/member_table.hpp"
 #include "muster/membership/message_codec.hpp"
-#include "muster/membership/news_queue.hpp"
 #include "muster/membership/participant.hpp"
 #include "muster/membership/probe_table.hpp"
 #include "muster/membership/seed_tracker.hpp"
 #include "muster/membership/suspicion.hpp"
+#include "muster/membership/update_queue.hpp"
 
 namespace muster::membership {
 
@@ -29,9 +29,9 @@ namespace muster::membership {
 /// receiving.cpp, claims.cpp (merging claims), probing.cpp, links.cpp, tables.cpp (joining, comparing member tables,
 /// healing partitions), endings.cpp (leaving, removal), serving.cpp (the votes that `options::keep_majority` needs).
 ///
-/// A *claim* says that a member is alive, suspect, unreachable or departed. Claims that spread by gossip are *news*. A
-/// *slot* is the index of a member in `table_`. The clock of this class (`now_`) excludes pauses of the process, so no
-/// deadline expires during a pause (see `advance`).
+/// A *claim* says that a member is alive, suspect, unreachable or departed. Claims that spread by gossip are *updates*.
+/// A *slot* is the index of a member in `table_`. The clock of this class (`now_`) excludes pauses of the process, so
+/// no deadline expires during a pause (see `advance`).
 class participant::protocol {
  public:
   protocol(options options, prng& random, instant now);
@@ -75,7 +75,7 @@ class participant::protocol {
   /// How a claim arrived. This decides how far it is trusted and whether it is passed on.
   enum class claim_source : std::uint8_t {
     direct,    ///< from the member that the claim is about
-    news,      ///< from gossip, so it is recent
+    update,    ///< from gossip, so it is recent
     table,     ///< from another member's table, which may be out of date, especially after a partition
     own_join,  ///< from the table received on joining, so the other members know the claim already
   };
@@ -126,8 +126,8 @@ class participant::protocol {
   void set_timer(instant deadline, timer_kind kind, std::uint64_t id);
 
   [[nodiscard]] header header_to(incarnation to) const noexcept;
-  [[nodiscard]] introduction own_introduction() const noexcept;
-  [[nodiscard]] std::size_t news_bytes_max() const noexcept;
+  [[nodiscard]] sender_info own_sender_info() const noexcept;
+  [[nodiscard]] std::size_t update_bytes_max() const noexcept;
   void post(member_ptr to, std::string address, traffic kind, bytes content);
   /// Sends a message to a member, and piggybacks as many claims about members as fit. Their order is: `first_claim`,
   /// any claim that the receiver is suspect or unreachable, `extra_claims`, and queued gossip.
@@ -135,9 +135,9 @@ class participant::protocol {
             std::span<const claim> extra_claims = {});
   /// Sends a message that non-members also accept; it carries no piggybacked gossip. If `to` is null, it goes to
   /// `address`.
-  void send_without_news(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
-                         traffic kind);
-  void queue_news(news_queue::item news);
+  void send_without_updates(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
+                            traffic kind);
+  void queue_update(update_queue::item update);
   void gossip_now();
 
   // --- receiving.cpp ---
@@ -145,7 +145,7 @@ class participant::protocol {
   void receive_from_removed(departed::record& from, const message& message);
   void receive_from_member(slot from, const message& message);
   void receive_from_non_member(const message& message);
-  void handle(const member_ptr& from, const ping& ping, std::span<const claim> news, merge_result merged);
+  void handle(const member_ptr& from, const ping& ping, std::span<const claim> updates, merge_result merged);
   void handle(const member_ptr& from, const ack& answer, merge_result merged);
   void handle(const member_ptr& from, const ping_request& request);
   void handle(const member_ptr& from, const nack& nack);
@@ -210,7 +210,7 @@ class participant::protocol {
   void handle_digest(const message& message, const digest& digest);
   merge_result handle_records(const message& message, const records& part);
   /// Adds the sender as a member if allowed. Returns its slot, or `none`.
-  [[nodiscard]] slot admit(const header& from, const introduction& introduction);
+  [[nodiscard]] slot admit(const header& from, const sender_info& sender);
   /// Sends the member table, or some of its buckets. `low` and `high` are a bit mask of the buckets to send, as in
   /// `records::wanted_low` and `wanted_high`.
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
@@ -247,15 +247,15 @@ class participant::protocol {
   /// member and has no address.
   static constexpr claim established_mark{
       .state = claim_state::alive, .name = "established", .incarnation = incarnation{1}};
-  [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
+  [[nodiscard]] claim claim_of(const vote_tracker::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
   /// Processes the claims in a ping for `keep_majority`. Records that the sender knows each current member that they
-  /// mention, which `vote_ledger` needs for counting votes.
+  /// mention, which `vote_tracker` needs for counting votes.
   ///
   /// Returns corrections of the stale claims, to be sent in the `ack`. The `ack` implicitly confirms all claims that
   /// it does not correct.
-  [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
+  [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> updates);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep doing its work. Returns the
   /// claim that the answer must carry to deny this vote, or nothing if this participant may give the vote.
   [[nodiscard]] std::optional<claim> refusal_of_support(const member& asker) const;
@@ -266,7 +266,7 @@ class participant::protocol {
   member_ptr self_;
   member_table table_;
   departed departed_;
-  news_queue news_;
+  update_queue updates_;
   awareness awareness_;
   counters counters_;
   ready out_;

@@ -9,8 +9,8 @@ namespace {
 
 /// The claim with which the sender announces its own leave, or null.
 const claim* farewell_in(const message& message) {
-  if (message.news.empty()) return nullptr;
-  const claim& first = message.news.front();
+  if (message.updates.empty()) return nullptr;
+  const claim& first = message.updates.front();
   const bool is_about_sender = first.name == message.from.name && first.incarnation == message.from.incarnation;
   return is_about_sender && first.state == claim_state::left ? &first : nullptr;
 }
@@ -36,9 +36,9 @@ void participant::protocol::receive(const message& message) {
   // join may not know our incarnation, and its farewell may arrive before the gossip about its join.
   if (const claim* const farewell = farewell_in(message);
       farewell != nullptr && (addressee.value() == 0 || table_.find(from.name, from.incarnation) == none)) {
-    const bool is_news = departed_.find(from.name, from.incarnation) == nullptr;
-    if (is_news || addressee.value() == 0) {
-      merge_claim(*farewell, claim_source::news);
+    const bool is_new = departed_.find(from.name, from.incarnation) == nullptr;
+    if (is_new || addressee.value() == 0) {
+      merge_claim(*farewell, claim_source::update);
       return;
     }
   }
@@ -97,7 +97,7 @@ void participant::protocol::receive_from_non_member(const message& message) {
   } else if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
     handle_removed_notice(message, *notice, /*sender_is_removed=*/false);
   } else {
-    ++counters_.from_strangers;
+    ++counters_.from_non_members;
   }
 }
 
@@ -108,10 +108,10 @@ void participant::protocol::receive_from_member(slot from, const message& messag
     table_.set_knows_us(from, true);
     was_treated_as_member_ = was_treated_as_member_ || !is_allowed_from_non_member(message.body);
   }
-  if (majority_lease_ && std::ranges::contains(message.news, established_mark)) {
+  if (majority_lease_ && std::ranges::contains(message.updates, established_mark)) {
     majority_lease_->set_says_established(from);
   }
-  merge_result merged = merge_claims(message.news, claim_source::news);
+  merge_result merged = merge_claims(message.updates, claim_source::update);
   if (phase_ == phase::ended) return;
   std::visit(
       [&](const auto& content) {
@@ -127,7 +127,7 @@ void participant::protocol::receive_from_member(slot from, const message& messag
         } else if constexpr (std::is_same_v<kind, removed_notice>) {
           handle_removed_notice(message, content, /*sender_is_removed=*/false);
         } else if constexpr (std::is_same_v<kind, ping>) {
-          handle(sender, content, message.news, merged);
+          handle(sender, content, message.updates, merged);
         } else if constexpr (std::is_same_v<kind, ack>) {
           handle(sender, content, merged);
         } else if constexpr (!std::is_same_v<kind, gossip>) {
@@ -143,9 +143,9 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   }
 }
 
-void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> news,
+void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> updates,
                                    merge_result merged) {
-  const auto corrections = majority_lease_ ? record_ping_and_list_corrections(*from, news) : std::vector<claim>{};
+  const auto corrections = majority_lease_ ? record_ping_and_list_corrections(*from, updates) : std::vector<claim>{};
   send(from, ack{.sequence = ping.sequence}, traffic::probe,
        merged.accuses_us ? std::optional{refutation()} : std::nullopt, corrections);
 }
@@ -207,9 +207,9 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
   if (table_.at(index).knows_us) {
     send(target, ping{.sequence = sequence}, traffic::probe);
   } else {
-    send_without_news(target, /*address=*/{}, target->incarnation,
-                      hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_introduction()},
-                      traffic::probe);
+    send_without_updates(target, /*address=*/{}, target->incarnation,
+                         hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = own_sender_info()},
+                         traffic::probe);
   }
   // If the target stays silent, this timer sends a `nack` before the asker times out (Lifeguard, section IV-A).
   set_timer(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);

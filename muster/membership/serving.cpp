@@ -6,8 +6,8 @@
 
 namespace muster::membership {
 
-claim participant::protocol::claim_of(const vote_ledger::statement& statement) const {
-  using fact = vote_ledger::statement::fact;
+claim participant::protocol::claim_of(const vote_tracker::statement& statement) const {
+  using fact = vote_tracker::statement::fact;
   const member& member = *statement.subject;
   if (statement.kind == fact::removed) return final_claim(member, claim_state::removed);
   return {.state = statement.kind == fact::unreachable ? claim_state::unreachable : claim_state::alive,
@@ -33,9 +33,9 @@ void participant::protocol::ask_for_vote(slot index) {
   majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = now_with_pauses_, .is_ping = voter.knows_us};
   if (!request.is_ping) {
     // The voter may not know us yet and would then drop a ping, so ask with a `hello`.
-    send_without_news(
+    send_without_updates(
         voter.member, /*address=*/{}, voter.member->incarnation,
-        hello{.purpose = hello_purpose::introduce, .sequence = request.sequence, .sender = own_introduction()},
+        hello{.purpose = hello_purpose::introduce, .sequence = request.sequence, .sender = own_sender_info()},
         traffic::probe);
     return majority_lease_->record_request(index, std::move(request));
   }
@@ -47,7 +47,8 @@ void participant::protocol::ask_for_vote(slot index) {
                         .counter = table_.at(member_table::self).counter};
   // If we consider the voter suspect or unreachable, `send` adds a claim that says so. Leave room for that claim.
   const auto accusation = accusation_of(index);
-  std::size_t bytes_left = news_bytes_max() - encoded_bytes(own_claim) - (accusation ? encoded_bytes(*accusation) : 0);
+  std::size_t bytes_left =
+      update_bytes_max() - encoded_bytes(own_claim) - (accusation ? encoded_bytes(*accusation) : 0);
   std::vector<claim> claims;
   for (auto& statement : majority_lease_->votes().statements_for(*voter.member, now_with_pauses_)) {
     const claim statement_claim = claim_of(statement);
@@ -64,10 +65,10 @@ void participant::protocol::ask_for_vote(slot index) {
 }
 
 std::vector<claim> participant::protocol::record_ping_and_list_corrections(const member& from,
-                                                                           std::span<const claim> news) {
+                                                                           std::span<const claim> updates) {
   std::vector<claim> corrections;
   std::vector<std::uint64_t> mentioned;
-  for (const claim& claim : news) {
+  for (const claim& claim : updates) {
     if (is_final(claim.state)) continue;
     if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
       const auto& entry = table_.at(index);

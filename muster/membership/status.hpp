@@ -31,11 +31,11 @@ struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_sent{0};
   std::uint64_t bytes_sent{0};
-  std::uint64_t malformed{0};       ///< received messages that were undecodable or invalid
-  std::uint64_t from_strangers{0};  ///< messages from non-members, of a kind that only members may send
-  std::uint64_t from_removed{0};    ///< messages from processes that were removed from the cluster
-  std::uint64_t misdirected{0};     ///< messages for another incarnation (run of a process) at this address
-  std::uint64_t impersonated{0};    ///< messages whose sender's name differs from that in its certificate
+  std::uint64_t malformed{0};         ///< received messages that were undecodable or invalid
+  std::uint64_t from_non_members{0};  ///< messages from non-members, of a kind that only members may send
+  std::uint64_t from_removed{0};      ///< messages from processes that were removed from the cluster
+  std::uint64_t misdirected{0};       ///< messages for another incarnation (run of a process) at this address
+  std::uint64_t impersonated{0};      ///< messages whose sender's name differs from that in its certificate
   std::uint64_t other_cluster{0};
   std::uint64_t over_bound{0};  ///< members that were not added because of members_max
   std::uint64_t probes{0};
@@ -53,7 +53,7 @@ struct status {
   std::size_t suspected{0};
   std::size_t unreachable{0};
   std::size_t remembered{0};        ///< removed incarnations that this participant still remembers
-  std::size_t pending_news{0};      ///< claims about members that are queued for gossip
+  std::size_t pending_updates{0};   ///< claims about members that are queued for gossip
   std::size_t awareness{0};         ///< rises with each sign that this process is slow; 0 is healthy
   std::size_t size_to_remember{0};  ///< the cluster size to pass as `options::former_size` if this process rejoins
   membership::counters counters;

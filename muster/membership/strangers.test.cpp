@@ -18,11 +18,11 @@ class strangers : public ::testing::Test {
   bytes from_stranger(body content, incarnation to = incarnation{0}) {
     return encode({.from = {.name = "stranger", .incarnation = incarnation{77}, .to = to},
                    .body = std::move(content),
-                   .news = {}});
+                   .updates = {}});
   }
   incarnation incarnation_of(const std::string& name) { return net.at(name).last_incarnation; }
   counters counters_of_a() { return net.at("a").participant->status().counters; }
-  introduction stranger_introduction(std::string_view cluster = "shop") {
+  sender_info stranger_introduction(std::string_view cluster = "shop") {
     return {.cluster = cluster, .versions = supported_versions, .address = "at-stranger", .meta = {}, .counter = 0};
   }
 
@@ -41,8 +41,8 @@ TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
       encode(
           {.from = {.name = "stranger", .incarnation = incarnation{77}, .to = incarnation_of("a")},
            .body = gossip{},
-           .news = {{.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100}}}));
-  EXPECT_EQ(counters_of_a().from_strangers, 5U);
+           .updates = {{.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100}}}));
+  EXPECT_EQ(counters_of_a().from_non_members, 5U);
   EXPECT_EQ(counters_of_a().messages_sent, sent_before) << "nothing is answered";
   EXPECT_EQ(net.view("a"), before) << "no claim is merged";
 }
@@ -53,7 +53,7 @@ TEST_F(strangers, may_not_send_an_unrequested_table_or_digest) {
   part.table.push_back({.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100});
   net.inject("a", from_stranger(part, incarnation_of("a")));
   net.inject("a", from_stranger(digest{1, stranger_introduction(), {1}}, incarnation_of("a")));
-  EXPECT_EQ(counters_of_a().from_strangers, 2U);
+  EXPECT_EQ(counters_of_a().from_non_members, 2U);
   EXPECT_EQ(net.view("a"), before);
 }
 
@@ -68,7 +68,7 @@ TEST_F(strangers, become_members_only_through_a_hello_with_the_right_cluster_nam
 TEST_F(strangers, that_speak_only_version_1_are_admitted_and_get_no_other_version) {
   std::vector<outgoing> sent;
   net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
-  introduction previous_release = stranger_introduction();
+  sender_info previous_release = stranger_introduction();
   previous_release.versions = {.min = 1, .max = 1};
   net.inject("a", from_stranger(hello{hello_purpose::join, 5, previous_release, 0}));
   EXPECT_TRUE(net.at("a").participant->find("stranger"));
@@ -79,7 +79,7 @@ TEST_F(strangers, that_speak_only_version_1_are_admitted_and_get_no_other_versio
 TEST_F(strangers, that_probe_with_version_255_get_no_answer) {
   std::vector<outgoing> sent;
   net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
-  introduction probe = stranger_introduction();
+  sender_info probe = stranger_introduction();
   probe.versions = {.min = 255, .max = 255};
   net.inject("a", from_stranger(hello{hello_purpose::join, 0, probe, 0}));
   EXPECT_TRUE(sent.empty());
@@ -89,7 +89,7 @@ TEST_F(strangers, that_probe_with_version_255_get_no_answer) {
 TEST_F(strangers, without_a_common_version_are_refused) {
   std::vector<outgoing> sent;
   net.on_send = [&](const auto&, const outgoing& message) { sent.push_back(message); };
-  introduction newer_build = stranger_introduction();
+  sender_info newer_build = stranger_introduction();
   newer_build.versions = {.min = 3, .max = 4};
   net.inject("a", from_stranger(hello{hello_purpose::join, 5, newer_build, 0}));
   ASSERT_EQ(sent.size(), 1U);
@@ -105,7 +105,7 @@ TEST_F(strangers, that_impersonate_a_member_are_counted_and_dropped) {
   const bytes forged = encode(
       {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
        .body = gossip{},
-       .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
+       .updates = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
   net.inject("a", forged, /*authenticated_name=*/"mallory");
   EXPECT_EQ(counters_of_a().impersonated, 1U);
   EXPECT_TRUE(net.at("a").participant->find("c"));
@@ -123,7 +123,7 @@ TEST_F(strangers, a_message_for_an_earlier_process_at_this_address_is_not_answer
   const auto sent_before = counters_of_a().messages_sent;
   net.inject("a", encode({.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation{5}},
                           .body = ping{1},
-                          .news = {}}));
+                          .updates = {}}));
   EXPECT_EQ(counters_of_a().misdirected, 1U);
   EXPECT_EQ(counters_of_a().messages_sent, sent_before);
 }
@@ -137,7 +137,7 @@ TEST_F(strangers, a_removed_incarnation_gets_a_notice_and_its_news_is_ignored) {
   const bytes stale_ping = encode(
       {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
        .body = ping{1},
-       .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
+       .updates = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
   net.inject("a", stale_ping);
   EXPECT_TRUE(net.at("a").participant->find("c"));
   ASSERT_EQ(sent.size(), 1U);
@@ -154,7 +154,7 @@ TEST_F(strangers, a_member_that_learns_of_its_removal_asks_to_rejoin) {
       encode(
           {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
            .body = gossip{},
-           .news = {{.state = claim_state::removed, .name = "a", .incarnation = incarnation_of("a"), .ttl_s = 100}}}));
+           .updates = {{.state = claim_state::removed, .name = "a", .incarnation = incarnation_of("a"), .ttl_s = 100}}}));
   EXPECT_FALSE(net.at("a").participant);
   EXPECT_EQ(net.at("a").rejoins, 1U);
 }
@@ -165,7 +165,7 @@ void accuse(network& net, body content, std::uint32_t counter) {
   const incarnation accuser = net.at("b").last_incarnation;
   net.inject("a", encode({.from = {.name = "b", .incarnation = accuser, .to = accused},
                           .body = std::move(content),
-                          .news = {{.state = claim_state::suspect,
+                          .updates = {{.state = claim_state::suspect,
                                     .name = "a",
                                     .incarnation = accused,
                                     .counter = counter,
@@ -180,7 +180,7 @@ TEST(refutation, answers_every_suspicion_with_a_higher_counter) {
   net.on_send = [&](const auto& from, const outgoing& message) {
     if (from.name == "a") {
       const auto decoded = decode(message.content);
-      for (const auto& claim : decoded->news) {
+      for (const auto& claim : decoded->updates) {
         if (claim.name == "a" && std::holds_alternative<ack>(decoded->body)) counters_sent.push_back(claim.counter);
       }
     }
@@ -205,7 +205,7 @@ TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
   net.on_send = [&](const auto& from, const outgoing& message) {
     if (from.name != "a" || message.to == nullptr || message.to->name != "b") return;
     const auto decoded = decode(message.content);
-    for (const auto& claim : decoded->news) {
+    for (const auto& claim : decoded->updates) {
       refutations_sent += claim.name == "a" && claim.state == claim_state::alive ? 1U : 0U;
     }
   };
@@ -226,7 +226,7 @@ TEST(refutation, is_replaced_by_a_rejoin_if_the_counter_is_at_its_maximum) {
       "a",
       encode({.from = {.name = "b", .incarnation = net.at("b").last_incarnation, .to = net.at("a").last_incarnation},
               .body = gossip{},
-              .news = {{.state = claim_state::suspect,
+              .updates = {{.state = claim_state::suspect,
                         .name = "a",
                         .incarnation = net.at("a").last_incarnation,
                         .counter = 0xffffffffU,
@@ -251,12 +251,12 @@ TEST_F(strangers, of_another_cluster_cannot_make_a_member_rejoin) {
 class a_peers_message : public strangers {
  protected:
   /// Returns what `a` sends at once. It is valid until the next call.
-  std::vector<message> deliver(body content, std::vector<claim> news = {}) {
+  std::vector<message> deliver(body content, std::vector<claim> updates = {}) {
     sent_.clear();
     net.on_send = [this](const auto&, const outgoing& item) { sent_.push_back(item.content); };
     net.inject("a", encode({.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
                             .body = std::move(content),
-                            .news = std::move(news)}));
+                            .updates = std::move(updates)}));
     std::vector<message> out;
     out.reserve(sent_.size());
     for (const bytes& item : sent_) out.push_back(decode(item).value());
@@ -309,7 +309,7 @@ TEST_F(a_peers_message, that_asks_the_receiver_to_probe_itself_is_acknowledged_d
 TEST_F(a_peers_message, with_a_higher_counter_for_the_receiver_makes_it_adopt_that_counter) {
   deliver(gossip{}, {about("a", claim_state::alive, 7)});
   const auto answers = deliver(ping{1}, {about("a", claim_state::suspect, 3)});
-  EXPECT_EQ(answers.at(0).news.at(0).counter, 7U);
+  EXPECT_EQ(answers.at(0).updates.at(0).counter, 7U);
   EXPECT_EQ(counters_of_a().refutations, 0U);
 }
 
@@ -377,7 +377,7 @@ TEST_F(strangers, that_refuse_a_join_for_its_version_are_reported_with_both_rang
 TEST_F(strangers, with_oversized_metadata_are_not_admitted) {
   for (const std::size_t size : {meta_bytes_max + 1, meta_bytes_max}) {
     const bytes meta(size, 1);
-    introduction sender = stranger_introduction();
+    sender_info sender = stranger_introduction();
     sender.meta = meta;
     net.inject("a", from_stranger(hello{hello_purpose::introduce, 1, sender, 0}));
     EXPECT_EQ(net.at("a").participant->find("stranger") != nullptr, size == meta_bytes_max);
@@ -393,7 +393,7 @@ TEST_F(strangers, a_digest_is_malformed_unless_its_bucket_count_is_a_small_power
 
 TEST_F(a_peers_message, is_malformed_if_a_claim_has_unknown_flags_or_a_counter_beyond_32_bits) {
   const claim last = about("c", claim_state::alive, 0xffffffffU);
-  bytes content = encode({.from = {"b", incarnation_of("b"), incarnation_of("a")}, .body = gossip{}, .news = {last}});
+  bytes content = encode({.from = {"b", incarnation_of("b"), incarnation_of("a")}, .body = gossip{}, .updates = {last}});
   ASSERT_TRUE(decode(content));
   for (const std::uint8_t flags : bytes{0x05, 0x10}) {
     bytes changed = content;

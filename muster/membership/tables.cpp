@@ -31,13 +31,13 @@ void participant::protocol::send_hello(const member_ptr& to, const std::string& 
   const std::uint64_t sequence = ++sequence_;
   // Attach no gossip, because the receiver may not know us as a member yet. `root` is the hash of our whole member
   // table.
-  send_without_news(to, address, incarnation{},
-                    hello{.purpose = purpose,
-                          .sequence = sequence,
-                          .sender = own_introduction(),
-                          .root = table_.root(),
-                          .search = std::move(sought)},
-                    traffic::bulk);
+  send_without_updates(to, address, incarnation{},
+                       hello{.purpose = purpose,
+                             .sequence = sequence,
+                             .sender = own_sender_info(),
+                             .root = table_.root(),
+                             .search = std::move(sought)},
+                       traffic::bulk);
 }
 
 void participant::protocol::join_seeds() {
@@ -93,22 +93,22 @@ void participant::protocol::try_to_heal() {
 
 // --- answering hellos ---
 
-participant::protocol::slot participant::protocol::admit(const header& from, const introduction& introduction) {
+participant::protocol::slot participant::protocol::admit(const header& from, const sender_info& sender) {
   merge_claim({.state = claim_state::alive,
                .name = from.name,
                .incarnation = from.incarnation,
-               .counter = introduction.counter,
-               .address = introduction.address,
-               .meta = introduction.meta},
+               .counter = sender.counter,
+               .address = sender.address,
+               .meta = sender.meta},
               claim_source::direct);
   return phase_ == phase::ended ? none : table_.find(from.name, from.incarnation);
 }
 
 void participant::protocol::handle_hello(const message& message, const hello& hello) {
   const auto refuse = [&](refusal reason) {
-    send_without_news(nullptr, hello.sender.address, message.from.incarnation,
-                      refused{.sequence = hello.sequence, .reason = reason, .sender = own_introduction()},
-                      traffic::bulk);
+    send_without_updates(nullptr, hello.sender.address, message.from.incarnation,
+                         refused{.sequence = hello.sequence, .reason = reason, .sender = own_sender_info()},
+                         traffic::bulk);
   };
   if (hello.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
@@ -141,9 +141,9 @@ void participant::protocol::handle_hello(const message& message, const hello& he
       send_table(sender, hello.sequence, /*bucket_count=*/1, /*low=*/1, /*high=*/0, /*wants_reply=*/false);
       break;
     case hello_purpose::compare: {
-      digest answer{.sequence = hello.sequence, .sender = own_introduction(), .buckets = {}};
+      digest answer{.sequence = hello.sequence, .sender = own_sender_info(), .buckets = {}};
       if (hello.root != table_.root()) answer.buckets = table_.buckets(table_.bucket_count());
-      send_without_news(sender, /*address=*/{}, sender->incarnation, std::move(answer), traffic::bulk);
+      send_without_updates(sender, /*address=*/{}, sender->incarnation, std::move(answer), traffic::bulk);
       break;
     }
   }
@@ -233,12 +233,12 @@ participant::protocol::merge_result participant::protocol::handle_records(const 
 
 void participant::protocol::send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count,
                                        std::uint64_t low, std::uint64_t high, bool wants_reply) {
-  records part{.sequence = sequence, .sender = own_introduction(), .is_last = false, .table = {}};
+  records part{.sequence = sequence, .sender = own_sender_info(), .is_last = false, .table = {}};
   const std::size_t capacity = options_.chunk_bytes_max - records_overhead_bytes;
   std::size_t bytes_used = 0;
   const auto flush = [&] {
     ++counters_.tables_sent;
-    send_without_news(to, /*address=*/{}, to->incarnation, part, traffic::bulk);
+    send_without_updates(to, /*address=*/{}, to->incarnation, part, traffic::bulk);
     part.table.clear();
     bytes_used = 0;
   };

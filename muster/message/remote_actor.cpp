@@ -20,11 +20,11 @@ class untyped_actor final : public actor_kernel::remote_target {
   }
 };
 
-thread_local std::vector<actor_kernel::endpoint_ptr>* unsent_refs = nullptr;
+thread_local std::vector<actor_kernel::ref_target_ptr>* unsent_refs = nullptr;
 
 }  // namespace
 
-unsent_refs_scope::unsent_refs_scope(std::vector<actor_kernel::endpoint_ptr>& refs) noexcept
+unsent_refs_scope::unsent_refs_scope(std::vector<actor_kernel::ref_target_ptr>& refs) noexcept
     : outer_{std::exchange(unsent_refs, &refs)} {}
 
 unsent_refs_scope::~unsent_refs_scope() { unsent_refs = outer_; }
@@ -66,7 +66,7 @@ any_ref read_any_ref(reader& from) {
   const actor_system* const system = system_of(from);
   if (system == nullptr) return {};
   if (address.node != system->node()) {
-    return actor_kernel::refs::any(actor_kernel::endpoint_ptr{new untyped_actor{system->kernel(), address}});
+    return actor_kernel::refs::any(actor_kernel::ref_target_ptr{new untyped_actor{system->kernel(), address}});
   }
   const auto resolved = system->resolve(address);
   if (!resolved) from.set_failed(resolved.error().message);

@@ -19,7 +19,7 @@ class remote_actor final : public actor_kernel::remote_target {
       : remote_target{system, target_address} {}
 
   template <typename A>
-  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&& message, actor_kernel::send_mode mode) {
+  static actor_kernel::tell_outcome accept(actor_kernel::ref_target& to, A&& message, actor_kernel::send_mode mode) {
     auto& target = static_cast<remote_actor&>(to);
     if constexpr (actor_kernel::is_variant<A>) {
       return std::visit(
@@ -54,13 +54,13 @@ template <typename M>
 /// If the bytes later go to another node, call `handle_ref_sent` on each.
 class unsent_refs_scope {
  public:
-  explicit unsent_refs_scope(std::vector<actor_kernel::endpoint_ptr>& refs) noexcept;
+  explicit unsent_refs_scope(std::vector<actor_kernel::ref_target_ptr>& refs) noexcept;
   unsent_refs_scope(const unsent_refs_scope&) = delete;
   unsent_refs_scope& operator=(const unsent_refs_scope&) = delete;
   ~unsent_refs_scope();
 
  private:
-  std::vector<actor_kernel::endpoint_ptr>* const outer_;
+  std::vector<actor_kernel::ref_target_ptr>* const outer_;
 };
 
 /// Reads the address of an actor ref. The address has an empty path if the ref is null or the input is invalid.

@@ -21,8 +21,38 @@ inline constexpr std::size_t cause_bytes_max = 512;
 inline constexpr std::size_t nesting_max = 100;
 inline constexpr std::string_view nested_too_deeply = "its values are nested more than 100 levels deep";
 
-/// Writes a message's content in Ice's encoding 1.1. Numbers are little-endian with a fixed width. A size is one byte,
-/// or the byte 255 followed by four bytes. docs/internals/protocols/messages.md describes each kind of value.
+/// Writes a message's content: `content_version`, then the value and nothing else. Values are in Ice's encoding 1.1.
+/// Numbers are little-endian with a fixed width. A *size* up to 254 is one byte, and a larger one is the byte 255
+/// followed by four bytes. A size must use its shortest form, and be below 2^31. tests/golden/content-1.hex has
+/// examples.
+///
+///     bool                   0 or 1
+///     integer, char          1, 2, 4 or 8 bytes
+///     float, double          4 or 8 bytes, IEEE 754
+///     enum                   as its underlying integer
+///     string                 size, bytes
+///     duration               its ticks, as a signed 8-byte integer or, if floating-point, a double
+///     time point             as the duration since its clock's epoch
+///     optional               0, or 1 and the value
+///     variant                index as a size, then the alternative's value
+///     array, pair, tuple     their items in order
+///     vector and the like    count as a size, then the items
+///     set                    the same, without duplicates
+///     map                    count as a size, then each key and its value; no key repeats
+///     muster::strong         the wrapped value
+///     aggregate, or a type   a *block*: its size in bytes, then the members in order. A reader skips extra bytes at
+///     with a codec           the end of a block. Members that the block lacks keep their defaults.
+///     Slice struct, proxy    a block, written by Ice's streams. Structs and proxies inside it get no block.
+///     Slice class instance   a block, written by Ice's streams in the sliced format without an encapsulation. Readers
+///                            also accept the compact format. The same holds for a Slice struct that contains a class
+///                            instance or a wide string.
+///     actor ref              path as a string, the actor's incarnation (8 bytes), the node's name as a string, the
+///                            node's incarnation (8 bytes). A null ref ends after its empty path.
+///     service key            a block with its id as a string
+///
+/// The request of an ask, "NAME#c", is a block with the request, the ref for the answer, and the timeout as a duration
+/// in nanoseconds. The answer, "NAME#r", is a block with the value, or without one for `void`. If the request, and the
+/// calls of its handler, have waited for a millisecond or more, that duration follows.
 class writer {
  public:
   /// Allocates room for this many bytes in total. The writer still grows if it needs more.

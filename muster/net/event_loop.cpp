@@ -39,7 +39,7 @@ result<void> event_loop::start(const std::string& thread_name) {
   try {
     auto made = std::make_unique<parts>();
     made->thread = os::start_thread(thread_name, [&context = made->context] { context.run(); });
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     parts_ = std::move(made);
     return {};
   } catch (const refused& failure) {
@@ -50,7 +50,7 @@ result<void> event_loop::start(const std::string& thread_name) {
 }
 
 void event_loop::stop() {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const auto stopped = std::move(parts_);
   if (!stopped) return;
   for (auto& [number, socket] : stopped->sockets) socket.release();
@@ -60,19 +60,19 @@ void event_loop::stop() {
 }
 
 void event_loop::post(task callback) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (parts_) asio::post(parts_->context, [run = std::move(callback)]() mutable { run(); });
 }
 
 void event_loop::after(duration delay, task callback) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!parts_) return;
   const auto timer = std::make_shared<parts::timer>(parts_->context, delay);
   timer->async_wait([timer, run = std::move(callback)](const boost::system::error_code&) mutable { run(); });
 }
 
 void event_loop::when_ready(int socket, readiness wanted, task callback) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   if (!parts_) return;
   auto& watched = parts_->sockets.try_emplace(socket, parts_->context).first->second;
   boost::system::error_code refusal;
@@ -89,13 +89,13 @@ void event_loop::when_ready(int socket, readiness wanted, task callback) {
 }
 
 void event_loop::forget(int socket) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!parts_) return;
   if (auto entry = parts_->sockets.extract(socket)) entry.mapped().release();
 }
 
 void event_loop::resolve(const std::string& host, os::name_resolver::callback callback) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const auto resolver = parts_ ? parts_->resolver : nullptr;
   lock.unlock();
   if (!resolver) return;

@@ -2,10 +2,10 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/task.hpp"
 #include "muster/os/name_resolver.hpp"
@@ -42,8 +42,8 @@ class event_loop {
  private:
   struct parts;
 
-  std::mutex mutex_;  // never held while a callback runs or is destroyed
-  std::unique_ptr<parts> parts_;
+  checked_mutex mutex_;  // never held while a callback runs or is destroyed
+  std::unique_ptr<parts> parts_ MUSTER_GUARDED_BY(mutex_);
 };
 
 }  // namespace muster::net

@@ -1,5 +1,5 @@
 #include "muster/net/incoming_link.hpp"
-#include "muster/net/line.hpp"
+#include "muster/net/guest_connection.hpp"
 
 #include <chrono>
 #include <utility>
@@ -26,7 +26,7 @@ incoming_link::incoming_link(std::shared_ptr<socket_context> context, std::uniqu
 }
 
 void incoming_link::await_input() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   await_input_locked();
 }
 
@@ -46,7 +46,7 @@ void incoming_link::handle_input() {
   decoded_messages input;
   std::unique_ptr<connection> visited;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (!connection_) return;
     if (replies_.empty()) {
       read_input(input);
@@ -59,7 +59,7 @@ void incoming_link::handle_input() {
       drop();
     }
   }
-  if (visited) return line::adopt(context_, std::move(visited), std::move(input.frames));
+  if (visited) return guest_connection::adopt(context_, std::move(visited), std::move(input.frames));
   std::erase_if(input.frames, [&](const bytes& frame) {
     const bool is_oversized = frame.size() > context_->frame_bytes_max;
     if (is_oversized) ++context_->counters.oversized;
@@ -91,7 +91,7 @@ void incoming_link::write_replies() {
 }
 
 void incoming_link::send_heartbeat() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!connection_) return;
   const bool is_within_message = connection_->is_within_message() || !replies_.empty();
   if (is_within_message && context_->now() - last_progress_ > stalled_message_timeout) return drop();
@@ -100,7 +100,7 @@ void incoming_link::send_heartbeat() {
 }
 
 void incoming_link::close() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!connection_) return;
   if (!replies_.empty()) return drop();
   if (std::exchange(is_read_by_pool_, false)) {

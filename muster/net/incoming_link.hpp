@@ -2,9 +2,9 @@
 
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "muster/base/mutex.hpp"
 #include "muster/net/connection.hpp"
 
 namespace muster::net {
@@ -30,24 +30,25 @@ class incoming_link : public std::enable_shared_from_this<incoming_link> {
 
  private:
   void handle_input();
-  // The caller of the functions below holds `mutex_`.
   /// Waits for input or, while replies are unsent, until the socket is writable.
-  void await_input_locked();
-  void read_input(decoded_messages& input);
-  void write_replies();
-  void send_or_drop(byte_view message);
-  void drop();
+  void await_input_locked() MUSTER_REQUIRES(mutex_);
+  void read_input(decoded_messages& input) MUSTER_REQUIRES(mutex_);
+  void write_replies() MUSTER_REQUIRES(mutex_);
+  void send_or_drop(byte_view message) MUSTER_REQUIRES(mutex_);
+  void drop() MUSTER_REQUIRES(mutex_);
 
   const std::shared_ptr<socket_context> context_;
   const std::string peer_name_;
   const bool is_unnamed_;
 
-  std::mutex mutex_;                        // never held while calling the receiver
-  std::unique_ptr<connection> connection_;  // null once the connection is closed
-  instant last_progress_{};                 // when a part of a message was last read, or a part of `replies_` written
-  bytes replies_;  // empty once all is written; TLS requires that a retried write has the same bytes
-  std::size_t replies_written_bytes_{0};
-  bool is_read_by_pool_;
+  checked_mutex mutex_;                                               // never held while calling the receiver
+  std::unique_ptr<connection> connection_ MUSTER_GUARDED_BY(mutex_);  // null once the connection is closed
+  // When a part of a message was last read, or a part of `replies_` written.
+  instant last_progress_ MUSTER_GUARDED_BY(mutex_){};
+  // Empty once all is written; TLS requires that a retried write has the same bytes.
+  bytes replies_ MUSTER_GUARDED_BY(mutex_);
+  std::size_t replies_written_bytes_ MUSTER_GUARDED_BY(mutex_){0};
+  bool is_read_by_pool_ MUSTER_GUARDED_BY(mutex_);
 };
 
 }  // namespace muster::net

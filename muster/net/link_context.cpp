@@ -17,22 +17,22 @@ bool is_specific_ip_address(const std::string& host) {
 }  // namespace
 
 void receiver_gate::open(std::shared_ptr<cluster::transport_receiver> receiver) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   receiver_ = std::move(receiver);
 }
 
 void receiver_gate::close() {
   std::shared_ptr<cluster::transport_receiver> released;
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   released.swap(receiver_);
-  calls_done_.wait(lock, [&] { return running_calls_ == 0; });
+  while (running_calls_ != 0) calls_done_.wait(lock);
 }
 
 template <typename Function>
 void receiver_gate::with_receiver(Function&& function) const {
   cluster::transport_receiver* receiver = nullptr;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (!receiver_) return;
     receiver = receiver_.get();
     ++running_calls_;
@@ -41,7 +41,7 @@ void receiver_gate::with_receiver(Function&& function) const {
     const receiver_gate& gate;
     ~call_guard() {
       // Notify under the lock, because the thread that waits in `close` may destroy the gate as soon as it wakes.
-      const std::lock_guard lock{gate.mutex_};
+      const mutex_guard lock{gate.mutex_};
       if (--gate.running_calls_ == 0) gate.calls_done_.notify_all();
     }
   };
@@ -64,15 +64,17 @@ bool receiver_gate::handle_frames(std::vector<bytes> frames, std::string_view au
   return wants_pause;
 }
 
-void receiver_gate::handle_line_frames(std::string_view line, std::vector<bytes> frames,
-                                       std::string_view authenticated_name) const {
+void receiver_gate::handle_guest_connection_frames(std::string_view connection, std::vector<bytes> frames,
+                                                   std::string_view authenticated_name) const {
   with_receiver([&](cluster::transport_receiver& receiver) {
-    for (bytes& frame : frames) receiver.handle_line_frame(line, std::move(frame), authenticated_name);
+    for (bytes& frame : frames)
+      receiver.handle_guest_connection_frame(connection, std::move(frame), authenticated_name);
   });
 }
 
-void receiver_gate::handle_line_ended(std::string_view line, std::string_view reason) const {
-  with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_line_ended(line, reason); });
+void receiver_gate::handle_guest_connection_ended(std::string_view connection, std::string_view reason) const {
+  with_receiver(
+      [&](cluster::transport_receiver& receiver) { receiver.handle_guest_connection_ended(connection, reason); });
 }
 
 void receiver_gate::handle_connection_lost(std::string_view address) const {
@@ -88,14 +90,14 @@ void receiver_gate::handle_connection_accepted(std::string_view address) const {
 }
 
 std::string link_context::expected_name_at(const std::string& address) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto found = expected_names_.find(address);
   return found == expected_names_.end() ? std::string{} : found->second;
 }
 
 void link_context::expect(const std::string& address, std::string_view name) {
   constexpr std::size_t departed_max = 1024;
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!name.empty()) {
     expected_names_[address] = name;
     departed_.erase(address);
@@ -108,7 +110,7 @@ void link_context::expect(const std::string& address, std::string_view name) {
 }
 
 bool link_context::has_departed(const std::string& address) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return departed_.contains(address);
 }
 
@@ -117,7 +119,7 @@ cluster::dial_plan link_context::plan_dial(const std::string& address,
   std::vector<cluster::dial_plan::endpoint> out(endpoints.size());
   if (endpoints.size() == 1) return cluster::dial_plan{std::move(out)};
   const std::vector<std::string> own_hosts = interface_addresses("::");
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto accepted = accepted_endpoints_.find(address);
   for (std::size_t index = 0; index < endpoints.size(); ++index) {
     const config::endpoint_text& endpoint = endpoints[index];
@@ -129,7 +131,7 @@ cluster::dial_plan link_context::plan_dial(const std::string& address,
 }
 
 void link_context::record_accepted(const std::string& address, std::size_t endpoint) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (expected_names_.contains(address) || departed_.contains(address)) accepted_endpoints_[address].insert(endpoint);
 }
 
@@ -153,7 +155,7 @@ void link_context::log_failure(std::string_view event_name, const std::string& a
   if (is_stopped) return;
   constexpr std::size_t logged_failures_max = 1024;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (logged_failures_.size() >= logged_failures_max || !logged_failures_.insert(address).second) return;
   }
   std::string line{reason};
@@ -162,7 +164,7 @@ void link_context::log_failure(std::string_view event_name, const std::string& a
 }
 
 void link_context::clear_failure(const std::string& address) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   logged_failures_.erase(address);
 }
 
@@ -234,21 +236,21 @@ void link_context::check_own_certificate(ssl_ctx_st* context) {
 }
 
 void link_context::add_connection() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   ++connection_count_;
 }
 
 void link_context::remove_connection() {
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     --connection_count_;
   }
   idle_.notify_all();
 }
 
 bool link_context::wait_until_idle(std::chrono::milliseconds timeout) {
-  std::unique_lock lock{mutex_};
-  return idle_.wait_for(lock, timeout, [&] { return connection_count_ == 0; });
+  mutex_lock lock{mutex_};
+  return idle_.wait_for(lock, timeout, [&] MUSTER_REQUIRES(mutex_) { return connection_count_ == 0; });
 }
 
 }  // namespace muster::net

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,6 +18,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/cluster/dial_plan.hpp"
 #include "muster/cluster/transport.hpp"
 #include "muster/config/endpoint_text.hpp"
@@ -40,8 +40,9 @@ class receiver_gate {
   void handle_frame(bytes content, std::string_view authenticated_name) const;
   /// Forwards the frames of one connection. Returns true if the receiver wants reading to pause (backpressure).
   [[nodiscard]] bool handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const;
-  void handle_line_frames(std::string_view line, std::vector<bytes> frames, std::string_view authenticated_name) const;
-  void handle_line_ended(std::string_view line, std::string_view reason) const;
+  void handle_guest_connection_frames(std::string_view connection, std::vector<bytes> frames,
+                                      std::string_view authenticated_name) const;
+  void handle_guest_connection_ended(std::string_view connection, std::string_view reason) const;
   void handle_connection_lost(std::string_view address) const;
   void handle_connection_refused(std::string_view address) const;
   void handle_connection_accepted(std::string_view address) const;
@@ -51,10 +52,10 @@ class receiver_gate {
   template <typename Function>
   void with_receiver(Function&& function) const;
 
-  mutable std::mutex mutex_;  // no other lock is taken while this one is held
+  mutable checked_mutex mutex_;  // no other lock is taken while this one is held
   mutable std::condition_variable calls_done_;
-  mutable std::size_t running_calls_{0};
-  std::shared_ptr<cluster::transport_receiver> receiver_;
+  mutable std::size_t running_calls_ MUSTER_GUARDED_BY(mutex_){0};
+  std::shared_ptr<cluster::transport_receiver> receiver_ MUSTER_GUARDED_BY(mutex_);
 };
 
 /// The state shared by a transport's connections. Thread-safe. Internal to this directory and to Ice's transport.
@@ -144,14 +145,14 @@ struct link_context {
   std::atomic<bool> is_stopped{false};
 
  private:
-  mutable std::mutex mutex_;  // no other lock is taken while this one is held
-  std::unordered_map<std::string, std::string> expected_names_;
-  std::set<std::string, std::less<>> departed_;
+  mutable checked_mutex mutex_;  // no other lock is taken while this one is held
+  std::unordered_map<std::string, std::string> expected_names_ MUSTER_GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> departed_ MUSTER_GUARDED_BY(mutex_);
   /// For each address, the indexes of the endpoints that have accepted a connection. Holds only addresses that are in
   /// `expected_names_` or `departed_`.
-  std::unordered_map<std::string, std::set<std::size_t>> accepted_endpoints_;
-  std::set<std::string, std::less<>> logged_failures_;
-  std::size_t connection_count_{0};
+  std::unordered_map<std::string, std::set<std::size_t>> accepted_endpoints_ MUSTER_GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> logged_failures_ MUSTER_GUARDED_BY(mutex_);
+  std::size_t connection_count_ MUSTER_GUARDED_BY(mutex_){0};
   std::condition_variable idle_;
 };
 

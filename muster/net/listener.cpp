@@ -29,7 +29,7 @@ result<std::string> listener::bind(const std::vector<config::endpoint_text>& end
     const std::string host = endpoint.host.value_or("");
     auto opened = open_listener(host, static_cast<std::uint16_t>(endpoint.port.empty() ? 0 : std::stoi(endpoint.port)));
     if (!opened) return fail(opened.error());
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     for (auto& socket : opened->streams) {
       context_->listeners.push_back({local_address_of(socket.get()).host, opened->port});
       sockets_.push_back(std::move(socket));
@@ -44,7 +44,7 @@ result<std::string> listener::bind(const std::vector<config::endpoint_text>& end
 }
 
 void listener::start(std::string address) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   address_ = std::move(address);
   for (const auto& socket : sockets_) {
     context_->loop.post([self = shared_from_this(), number = socket.get()] { self->accept(number); });
@@ -53,7 +53,7 @@ void listener::start(std::string address) {
 }
 
 void listener::close() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   for (const auto& socket : std::exchange(sockets_, {})) context_->loop.forget(socket.get());
   for (const auto& weak : std::exchange(links_, {})) {
     if (const auto link = weak.lock()) link->close();
@@ -63,7 +63,7 @@ void listener::close() {
 void listener::accept(int socket) {
   const auto self = shared_from_this();
   const auto again = [self, socket] { self->accept(socket); };
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   if (sockets_.empty()) return;
   auto accepted = accept_from(socket);
   if (!accepted) {
@@ -94,12 +94,12 @@ void listener::handle_failure(const error& cause) {
 void listener::handle_opened(std::unique_ptr<connection> open) {
   const auto link = std::make_shared<incoming_link>(context_, std::move(open));
   link->await_input();
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   sockets_.empty() ? link->close() : links_.push_back(link);
 }
 
 void listener::send_heartbeats() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   std::erase_if(links_, [](const auto& weak) { return weak.expired(); });
   for (const auto& weak : links_) {
     if (const auto link = weak.lock()) link->send_heartbeat();

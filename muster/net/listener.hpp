@@ -1,10 +1,10 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "muster/base/mutex.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/net/incoming_link.hpp"
 
@@ -26,16 +26,16 @@ class listener : public std::enable_shared_from_this<listener> {
 
  private:
   void accept(int socket);
-  void handle_failure(const error& cause);
+  void handle_failure(const error& cause) MUSTER_REQUIRES(mutex_);
   void handle_opened(std::unique_ptr<connection> open);
   void send_heartbeats();
 
   const std::shared_ptr<socket_context> context_;
-  std::string address_;
-  std::mutex mutex_;                          // taken before a link's mutex
-  std::vector<os::file_descriptor> sockets_;  // empty after `close`
-  std::vector<std::weak_ptr<incoming_link>> links_;
-  instant outage_end_{instant::min()};  // a failure to accept before this time is not logged
+  checked_mutex mutex_;  // taken before a link's mutex
+  std::string address_ MUSTER_GUARDED_BY(mutex_);
+  std::vector<os::file_descriptor> sockets_ MUSTER_GUARDED_BY(mutex_);  // empty after `close`
+  std::vector<std::weak_ptr<incoming_link>> links_ MUSTER_GUARDED_BY(mutex_);
+  instant outage_end_ MUSTER_GUARDED_BY(mutex_){instant::min()};  // a failure to accept before this time is not logged
 };
 
 }  // namespace muster::net

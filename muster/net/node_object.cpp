@@ -3,43 +3,22 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <optional>
 #include <string_view>
 #include <utility>
 
 #include <boost/endian/conversion.hpp>
 
 #include "muster/base/ice_reader.hpp"
+#include "muster/base/ice_request.hpp"
 
 namespace muster::net {
 namespace {
 
-enum class reply_status : std::uint8_t {
-  success = 0,
-  no_such_object = 2,
-  no_such_facet = 3,
-  no_such_operation = 4,
-  local_exception = 5
-};
-
 constexpr std::string_view node_type_id = "::Muster::ClusterNode";
 constexpr std::array<std::string_view, 2> node_type_ids{"::Ice::Object", node_type_id};  // sorted, as in `ice_ids`
 
-/// A decoded Ice request. All views point into the received message.
-struct ice_request {
-  std::string_view name{};
-  std::string_view category{};
-  std::string_view facet{};
-  std::string_view operation{};
-  byte_view target{};  ///< the four fields above, still encoded
-  std::uint8_t mode{0};
-  std::uint8_t encoding_major{0};
-  std::uint8_t encoding_minor{0};
-  byte_view parameters{};
-};
-
 struct ice_outcome {
-  reply_status status{reply_status::success};
+  reply_status status{reply_status::ok};
   bytes returned{};  ///< the encoded return value
 };
 
@@ -55,36 +34,14 @@ void append_short_string(bytes& out, std::string_view text) {
   out.insert(out.end(), text.begin(), text.end());
 }
 
-std::optional<ice_request> read_ice_request(ice_reader& from) {
-  const byte_view start = from.rest();
-  ice_request out;
-  out.name = from.string();
-  out.category = from.string();
-  const std::size_t facet_count = from.size();
-  if (facet_count > 1) return std::nullopt;
-  if (facet_count == 1) out.facet = from.string();
-  out.operation = from.string();
-  out.target = start.first(start.size() - from.rest().size());
-  out.mode = from.u8();
-  // Skip the request context, a list of string pairs, because no operation uses it.
-  for (std::size_t strings = 2 * from.size(); strings > 0 && !from.failed(); --strings) (void)from.string();
-  const std::size_t encapsulation_bytes = static_cast<std::uint32_t>(from.i32());
-  if (encapsulation_bytes < encapsulation_header_bytes) return std::nullopt;
-  out.encoding_major = from.u8();
-  out.encoding_minor = from.u8();
-  out.parameters = from.take(encapsulation_bytes - encapsulation_header_bytes);
-  if (from.failed()) return std::nullopt;
-  return out;
-}
-
 /// Executes one request. Bytes after the known parameters are ignored, because they may be optional parameters of a
 /// later version.
-ice_outcome execute_request(const ice_request& request, std::vector<bytes>& frames) {
-  if (request.name != "node" || !request.category.empty()) return {reply_status::no_such_object};
-  if (!request.facet.empty()) return {reply_status::no_such_facet};
+ice_outcome execute_request(const ice_request_view& request, std::vector<bytes>& frames) {
+  if (request.name != "node" || !request.category.empty()) return {reply_status::no_object};
+  if (!request.facet.empty()) return {reply_status::no_facet};
 
-  ice_reader parameters{request.parameters};
-  bool is_valid = request.encoding_major == 1 && request.encoding_minor <= 1;
+  ice_reader parameters{request.parameters()};
+  bool is_valid = request.encoding_major() == 1 && request.encoding_minor() <= 1;
   bytes returned;
   if (request.operation == "deliver") {
     const byte_view frame = parameters.take(parameters.size());
@@ -100,20 +57,20 @@ ice_outcome execute_request(const ice_request& request, std::vector<bytes>& fram
     returned.push_back(node_type_ids.size());
     for (const std::string_view id : node_type_ids) append_short_string(returned, id);
   } else if (request.operation != "ice_ping") {
-    return {reply_status::no_such_operation};
+    return {reply_status::no_operation};
   }
   if (!is_valid || parameters.failed()) return {reply_status::local_exception};
-  return {reply_status::success, std::move(returned)};
+  return {reply_status::ok, std::move(returned)};
 }
 
-bytes reply_body(std::uint32_t request_id, const ice_request& request, const ice_outcome& outcome) {
+bytes reply_body(std::uint32_t request_id, const ice_request_view& request, const ice_outcome& outcome) {
   bytes out;
   append_u32(out, request_id);
   out.push_back(static_cast<std::uint8_t>(outcome.status));
-  if (outcome.status == reply_status::success) {
+  if (outcome.status == reply_status::ok) {
     append_u32(out, encapsulation_header_bytes + outcome.returned.size());
-    out.push_back(request.encoding_major);
-    out.push_back(request.encoding_minor);
+    out.push_back(request.encoding_major());
+    out.push_back(request.encoding_minor());
     out.insert(out.end(), outcome.returned.begin(), outcome.returned.end());
   } else if (outcome.status == reply_status::local_exception) {
     append_short_string(out, "the parameters, their encoding or the mode do not fit this operation of a cluster node");

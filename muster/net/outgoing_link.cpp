@@ -12,7 +12,7 @@ outgoing_link::outgoing_link(std::shared_ptr<socket_context> context, std::strin
 // --- sending ---
 
 cluster::send_outcome outgoing_link::enqueue(const cluster::shared_frame& frame) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (context_->is_stopped) return cluster::send_outcome::accepted;
   // Check for a heartbeat timeout only at the first frame of a batch, to avoid reading the clock for every frame.
   const bool joins_others = can_write_ && queue_.in_flight_bytes() != 0;
@@ -28,12 +28,12 @@ cluster::send_outcome outgoing_link::enqueue(const cluster::shared_frame& frame)
 }
 
 void outgoing_link::flush() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   write_queued();
 }
 
 void outgoing_link::close() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   queue_.push_close();
   write_queued();
 }
@@ -63,7 +63,7 @@ void outgoing_link::handle_writable() {
 // --- the connection ---
 
 void outgoing_link::connect() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   connect_if_idle();
 }
 
@@ -79,7 +79,7 @@ void outgoing_link::handle_dialed(result<dialed_connection> dialed) {
   if (!dialed && !(is_refused && context_->has_departed(address_))) {
     context_->log_failure("node_not_reached", address_, dialed.error().message);
   }
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   is_dialing_ = false;
   if (!dialed) return end_connection(is_refused ? ending::refused : ending::lost);
   connection_ = std::move(dialed->open);
@@ -95,7 +95,7 @@ void outgoing_link::handle_dialed(result<dialed_connection> dialed) {
 }
 
 void outgoing_link::check_expected_node() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (connection_) drop_if_unexpected();
 }
 
@@ -116,13 +116,13 @@ void outgoing_link::handle_readable() {
 void outgoing_link::await(readiness wanted, void (outgoing_link::*handler)()) {
   context_->loop.when_ready(connection_->socket(), wanted,
                             [self = shared_from_this(), handler, ended_before = ended_connections_] {
-                              const std::lock_guard lock{self->mutex_};
+                              const mutex_guard lock{self->mutex_};
                               if (self->ended_connections_ == ended_before) (*self.*handler)();
                             });
 }
 
 void outgoing_link::disconnect() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (connection_) end_connection(ending::lost);
 }
 

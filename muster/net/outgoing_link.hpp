@@ -2,9 +2,9 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "muster/base/mutex.hpp"
 #include "muster/net/dial.hpp"
 #include "muster/net/send_queue.hpp"
 
@@ -24,7 +24,8 @@ class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
   void flush();
   void connect();
   void disconnect();
-  [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return queue_.in_flight_bytes(); }
+  /// Needs no lock, because this counter of the queue is atomic.
+  [[nodiscard]] std::size_t in_flight_bytes() const noexcept MUSTER_UNCHECKED { return queue_.in_flight_bytes(); }
 
   /// Drops the connection unless it leads to the node that is expected at the address.
   void check_expected_node();
@@ -35,29 +36,28 @@ class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
   enum class ending : std::uint8_t { graceful, lost, refused };
 
   void handle_dialed(result<dialed_connection> dialed);
-  // The caller of the functions below holds `mutex_`.
-  void connect_if_idle();
-  void drop_if_unexpected();
-  void write_queued();
-  void handle_writable();
-  void handle_readable();
+  void connect_if_idle() MUSTER_REQUIRES(mutex_);
+  void drop_if_unexpected() MUSTER_REQUIRES(mutex_);
+  void write_queued() MUSTER_REQUIRES(mutex_);
+  void handle_writable() MUSTER_REQUIRES(mutex_);
+  void handle_readable() MUSTER_REQUIRES(mutex_);
   /// Calls `handler` when the current connection is ready, unless the connection has closed by then.
-  void await(readiness wanted, void (outgoing_link::*handler)());
-  void end_connection(ending how);
+  void await(readiness wanted, void (outgoing_link::*handler)()) MUSTER_REQUIRES(mutex_);
+  void end_connection(ending how) MUSTER_REQUIRES(mutex_);
 
   const std::shared_ptr<socket_context> context_;
   const std::string address_;
   const cluster_address parsed_;
 
-  std::mutex mutex_;  // never held while calling the receiver
-  send_queue queue_;
-  std::unique_ptr<connection> connection_;
-  std::size_t endpoint_{0};  // the index of the connection's endpoint in the address
-  std::uint64_t ended_connections_{0};
-  instant last_heartbeat_{};
-  bool is_dialing_{false};
-  bool can_write_{false};
-  bool leads_to_self_{false};
+  checked_mutex mutex_;  // never held while calling the receiver
+  send_queue queue_ MUSTER_GUARDED_BY(mutex_);
+  std::unique_ptr<connection> connection_ MUSTER_GUARDED_BY(mutex_);
+  std::size_t endpoint_ MUSTER_GUARDED_BY(mutex_){0};  // the index of the connection's endpoint in the address
+  std::uint64_t ended_connections_ MUSTER_GUARDED_BY(mutex_){0};
+  instant last_heartbeat_ MUSTER_GUARDED_BY(mutex_){};
+  bool is_dialing_ MUSTER_GUARDED_BY(mutex_){false};
+  bool can_write_ MUSTER_GUARDED_BY(mutex_){false};
+  bool leads_to_self_ MUSTER_GUARDED_BY(mutex_){false};
 };
 
 }  // namespace muster::net

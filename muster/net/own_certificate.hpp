@@ -2,10 +2,10 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/net/certificate_check.hpp"
 
 namespace muster::net {
@@ -27,10 +27,10 @@ class own_certificate {
   const certificate_needs needs_;
   event_log* const log_;
 
-  mutable std::mutex mutex_;  // no other lock is taken while this one is held
-  std::shared_ptr<ssl_ctx_st> context_;
-  mutable cluster::certificate_status status_;
-  mutable std::optional<std::int64_t> checked_s_;
+  mutable checked_mutex mutex_;  // no other lock is taken while this one is held
+  std::shared_ptr<ssl_ctx_st> context_ MUSTER_GUARDED_BY(mutex_);
+  mutable cluster::certificate_status status_ MUSTER_GUARDED_BY(mutex_);
+  mutable std::optional<std::int64_t> checked_s_ MUSTER_GUARDED_BY(mutex_);
 };
 
 }  // namespace muster::net

@@ -10,7 +10,7 @@
 
 namespace muster::net {
 
-class line;
+class guest_connection;
 
 /// The state shared by the listener and the connections of a `socket_transport`. Each of them lives as long as one of
 /// its callbacks waits in `loop` or `poller`, and keeps this object alive. Internal to this directory.
@@ -22,9 +22,9 @@ struct socket_context : link_context {
   std::unique_ptr<tls_files> tls;             ///< null without TLS
   std::shared_ptr<os::socket_poller> poller;  ///< if null, `loop` reads the frames
   bool is_guest{false};
-  std::atomic<std::uint64_t> adopted_lines{0};
+  std::atomic<std::uint64_t> adopted_guest_connections{0};
   /// The open connections between guests and members, by address.
-  actor_kernel::guarded<std::unordered_map<std::string, std::weak_ptr<line>>> lines;
+  actor_kernel::guarded<std::unordered_map<std::string, std::weak_ptr<guest_connection>>> guest_connections;
   event_loop loop;
 };
 

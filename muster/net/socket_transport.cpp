@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <mutex>
 #include <unordered_map>
 #include <utility>
 
-#include "muster/net/line.hpp"
+#include "muster/base/mutex.hpp"
+#include "muster/net/guest_connection.hpp"
 #include "muster/net/listener.hpp"
 #include "muster/net/outgoing_link.hpp"
 
@@ -55,12 +55,13 @@ class socket_transport final : public counting_transport {
   void stop() override {
     if (context_->is_stopped.exchange(true)) return;
     context_->receiver.close();
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     const auto peers = peers_;
     lock.unlock();
     for (const auto& [address, links] : peers) for_each_link(address, &outgoing_link::close);
     listener_->close();
-    for (const auto& [address, open] : context_->lines.with([](const auto& lines) { return lines; }))
+    for (const auto& [address, open] :
+         context_->guest_connections.with([](const auto& guest_connections) { return guest_connections; }))
       disconnect(address);
   }
 
@@ -75,9 +76,9 @@ class socket_transport final : public counting_transport {
       ++context_->counters.oversized;
       return send_outcome::refused;
     }
-    if (line::is_line_address(*context_, address)) {
-      auto open = line::find(*context_, address);
-      if (!open && options_.is_guest && !context_->is_stopped) open = line::open(context_, address);
+    if (guest_connection::handles_address(*context_, address)) {
+      auto open = guest_connection::find(*context_, address);
+      if (!open && options_.is_guest && !context_->is_stopped) open = guest_connection::open(context_, address);
       return open ? open->send(frame) : send_outcome::accepted;
     }
     const auto link = find_or_make(address, channel);
@@ -91,7 +92,7 @@ class socket_transport final : public counting_transport {
 
   std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const override {
     if (const auto link = find(address, channel)) return link->in_flight_bytes();
-    const auto open = line::find(*context_, address);
+    const auto open = guest_connection::find(*context_, address);
     return open ? open->in_flight_bytes() : 0;
   }
 
@@ -100,7 +101,7 @@ class socket_transport final : public counting_transport {
   }
   void disconnect(const std::string& address) override {
     for_each_link(address, &outgoing_link::disconnect);
-    if (const auto open = line::find(*context_, address)) open->close();
+    if (const auto open = guest_connection::find(*context_, address)) open->close();
   }
   void expect(const std::string& address, std::string_view name) override {
     context_->expect(address, name);
@@ -114,7 +115,7 @@ class socket_transport final : public counting_transport {
                                        cluster::channel::actors};
 
   std::shared_ptr<outgoing_link> find(const std::string& address, cluster::channel channel) const {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto peer = peers_.find(address);
     return peer == peers_.end() ? nullptr : peer->second.at(static_cast<std::size_t>(channel)).lock();
   }
@@ -124,7 +125,7 @@ class socket_transport final : public counting_transport {
   std::shared_ptr<outgoing_link> find_or_make(const std::string& address, cluster::channel channel) {
     if (auto link = find(address, channel)) return link;
     auto parsed = context_->usable_address(address);
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (!parsed || context_->is_stopped) return nullptr;
     std::erase_if(peers_, [](const auto& peer) {
       return std::ranges::all_of(peer.second, [](const auto& link) { return link.expired(); });
@@ -145,10 +146,11 @@ class socket_transport final : public counting_transport {
   const std::shared_ptr<socket_context> context_;
   const std::shared_ptr<listener> listener_;
   bool has_started_{false};
-  mutable std::mutex mutex_;  // no other lock is taken while this one is held
+  mutable checked_mutex mutex_;  // no other lock is taken while this one is held
   /// The links to each address, one per channel. Only pending callbacks keep a link alive, so a link without a
   /// connection expires.
-  std::unordered_map<std::string, std::array<std::weak_ptr<outgoing_link>, channels.size()>> peers_;
+  std::unordered_map<std::string, std::array<std::weak_ptr<outgoing_link>, channels.size()>> peers_
+      MUSTER_GUARDED_BY(mutex_);
 };
 
 void keep_checking_certificate(const std::shared_ptr<socket_context>& context) {

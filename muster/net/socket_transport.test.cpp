@@ -185,7 +185,7 @@ TEST(socket_transport, delivers_all_frames_of_a_guest_in_order_after_its_socket_
   guest.send(address, text(0));
   ASSERT_TRUE(receiver->frames.wait_for_frames(1));
 
-  // The queue of an open line fills only if its socket is full.
+  // The queue of an open guest connection fills only if its socket is full.
   std::size_t sent = 1;
   for (; guest.send(address, text(sent)) == cluster::send_outcome::accepted; ++sent) ASSERT_LT(sent, 2000U);
   resume.set_value();

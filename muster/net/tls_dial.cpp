@@ -1,11 +1,11 @@
 #include "muster/net/tls_dial.hpp"
 
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include <openssl/ssl.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/net/tls_rejection.hpp"
 #include "muster/os/native_address.hpp"
 
@@ -15,8 +15,8 @@ namespace {
 using address_and_port = std::pair<std::string, std::string>;
 
 struct running_dials {
-  std::mutex mutex;
-  std::map<address_and_port, std::weak_ptr<tls_dial>> by_address;
+  checked_mutex mutex;
+  std::map<address_and_port, std::weak_ptr<tls_dial>> by_address MUSTER_GUARDED_BY(mutex);
 };
 
 running_dials& dials_of_process() {
@@ -29,7 +29,7 @@ std::shared_ptr<tls_dial> dial_of(int socket) {
   const auto peer = os::native_address::of_peer(socket);
   if (!peer) return nullptr;
   auto& all = dials_of_process();
-  const std::lock_guard lock{all.mutex};
+  const mutex_guard lock{all.mutex};
   const auto found = all.by_address.find({peer->host(), std::to_string(peer->port())});
   return found == all.by_address.end() ? nullptr : found->second.lock();
 }
@@ -48,7 +48,7 @@ void expect_name(SSL& connection, const expected_host& host) {
 
 std::shared_ptr<const tls_dial> begin_tls_dial(const std::string& address, int port, const expected_host& host) {
   auto& all = dials_of_process();
-  const std::lock_guard lock{all.mutex};
+  const mutex_guard lock{all.mutex};
   std::erase_if(all.by_address, [](const auto& entry) { return entry.second.expired(); });
   auto& entry = all.by_address[{address, std::to_string(port)}];
   if (const auto running = entry.lock()) return running->host == host ? running : nullptr;

@@ -53,13 +53,13 @@ tls_files::tls_files(config::property_map properties, tls_use use, event_log& lo
 result<void> tls_files::read() {
   auto context = make_tls_context(properties_, use_);
   if (!context) return fail(std::move(context).error());
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   current_ = *std::move(context);
   return {};
 }
 
 tls_context tls_files::current() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return current_;
 }
 
@@ -126,7 +126,7 @@ result<std::int64_t> tls_files::take(const tls_context& renewed) {
   }
   if (usable && on_renewal_) usable = on_renewal_(renewed);
   if (!usable) return fail(usable.error());
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   current_ = renewed;
   return status.expires_s;
 }

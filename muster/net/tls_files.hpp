@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/net/tls_context.hpp"
 #include "muster/os/strand.hpp"
 
@@ -63,8 +63,8 @@ class tls_files {
   file_states last_seen_;
   bool has_warned_{false};  ///< a warning was logged for the files' state in `last_seen_`
 
-  mutable std::mutex mutex_;  // no other lock is taken while this one is held
-  tls_context current_;       // guarded by `mutex_`
+  mutable checked_mutex mutex_;  // no other lock is taken while this one is held
+  tls_context current_ MUSTER_GUARDED_BY(mutex_);
 
   std::optional<os::strand> thread_;
 };

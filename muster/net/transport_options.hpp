@@ -37,8 +37,8 @@ struct transport_options {
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};
   std::function<instant()> now{};  ///< the steady clock; required
-  /// A guest's transport only connects to members (see `line`), and does not listen. `listen` then only selects whether
-  /// it uses TLS.
+  /// A guest's transport only connects to members (see `guest_connection`), and does not listen. `listen` then only
+  /// selects whether it uses TLS.
   bool is_guest{false};
   /// Is notified of the outcome of each connection attempt, and of the status of this node's certificate. May be null.
   std::shared_ptr<cluster::join_guard> join_guard{};

@@ -4,21 +4,21 @@
 
 #include <algorithm>
 #include <condition_variable>
-#include <mutex>
 #include <thread>
 #include <utility>
 
 #include "muster/actor/kernel/process_state.hpp"
 #include "muster/actor/kernel/turn_watch.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/refused.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/metrics_clock.hpp"
-#include "muster/os/next_slot.hpp"
-#include "muster/os/own_threads.hpp"
-#include "muster/os/pool_monitor.hpp"
+#include "muster/os/pool/next_slot.hpp"
+#include "muster/os/pool/own_threads.hpp"
+#include "muster/os/pool/pool_monitor.hpp"
+#include "muster/os/pool/turn_threads.hpp"
 #include "muster/os/processors.hpp"
 #include "muster/os/thread_start.hpp"
-#include "muster/os/turn_threads.hpp"
 
 namespace muster::os {
 namespace {
@@ -58,7 +58,7 @@ struct actor_pool::parts {
 
   actor_kernel::turn_watch watch;
   pool_monitor monitor;
-  std::mutex wait_mutex;
+  checked_mutex wait_mutex;
   std::condition_variable notified;
   turn_threads shared;
   own_threads dedicated;  ///< one thread for each runnable of `turn_kind::own_thread`
@@ -151,8 +151,8 @@ std::function<instant()> actor_pool::clock_for_senders() const { return metrics_
 
 duration actor_pool::blocking_delay() const { return parts_->shared.blocking_delay(); }
 
-actor_kernel::executor_figures actor_pool::thread_figures() const {
-  actor_kernel::executor_figures out = parts_->shared.metrics();
+actor_kernel::executor_metrics actor_pool::thread_metrics() const {
+  actor_kernel::executor_metrics out = parts_->shared.metrics();
   out.slow_turns = parts_->watch.slow_count();
   out.slow_shared_turns = parts_->watch.slow_shared_count();
   out.handlers = parts_->watch.running_handlers(now());
@@ -166,7 +166,7 @@ void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
 }
 
 bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
-  std::unique_lock lock{parts_->wait_mutex};
+  mutex_lock lock{parts_->wait_mutex};
   const auto is_set = [&] { return flag.load(std::memory_order_acquire); };
   // The standard library may convert the deadline to the wall clock, which overflows for one that is centuries away.
   if (deadline > now() + std::chrono::years{100}) {
@@ -179,7 +179,7 @@ bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
 void actor_pool::notify() {
   // Take the lock, so that a waiter cannot miss this notification between checking the flag and sleeping.
   {
-    const std::lock_guard lock{parts_->wait_mutex};
+    const mutex_guard lock{parts_->wait_mutex};
   }
   parts_->notified.notify_all();
 }

@@ -19,8 +19,24 @@ class socket_poller;
 /// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
 /// messages. *System actors* are those that `spawn_system` starts; all others are *user actors*.
 ///
-/// User actors run on a fixed number of *workers*, which have a run queue each and steal from one another. The order of
-/// turns is described in docs/reference/actor-api.md, under "Scheduling".
+/// User actors run on a fixed number of *workers*, which have a run queue each and steal from one another. A worker's
+/// queue takes the actors that its turns wake or spawn. One *global queue* takes those that are woken by timers, by
+/// other nodes or by other threads. A runnable actor waits for the turns ahead of it in its queue, and for these:
+/// - Between two of those turns, the worker runs at most one turn from its other queue. For the global queue, there may
+///   also be one turn of a system actor, and then a second one from the worker's own queue.
+/// - After any turn of an actor with `spawn_options::is_brief`, up to seven actors that wake each other may skip the
+///   queue.
+/// - An actor that moves to another queue joins its end.
+/// - In a tree of new actors, up to 1,024 newer ones may start before the oldest (run_queue.hpp).
+///
+/// While a turn blocks or computes, an idle worker begins to steal the actors behind it within about 0.1 ms, and one
+/// that runs short turns within about 0.5 ms. If all workers are busy, those actors move to the global queue within
+/// 20 ms. Unless the turn blocks, the new actors of a tree follow only one at a time, every 10 ms. If no worker has
+/// begun a turn for 100 ms, the pool adds a thread. The second such thread takes 200 ms more, the third 300 ms, and so
+/// on. An extra thread exits after 5 s without work.
+///
+/// To save wake-ups, two things may wait 0.1 ms while a worker is busy: messages to another node that an actor sends
+/// less than 15 microseconds apart, and an actor that is spawned from outside the pool right after another.
 ///
 /// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
 /// user actors cannot delay them. If a user actor blocks, other user actors may wait up to 20 ms, until the pool adds a
@@ -69,7 +85,7 @@ class actor_pool final : public actor_executor {
   [[nodiscard]] instant now() const override;
   [[nodiscard]] std::function<instant()> clock_for_senders() const override;
   [[nodiscard]] duration blocking_delay() const override;
-  [[nodiscard]] actor_kernel::executor_figures thread_figures() const override;
+  [[nodiscard]] actor_kernel::executor_metrics thread_metrics() const override;
   void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;

@@ -10,7 +10,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/os/actor_pool.test.hpp"
-#include "muster/os/turn_schedule.hpp"
+#include "muster/os/pool/turn_schedule.hpp"
 #include "tests/support/eventually.hpp"
 
 namespace muster::os {

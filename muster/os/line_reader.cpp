@@ -33,7 +33,7 @@ line_reader::line_reader(options settings, file_descriptor stop_fd)
 
 line_reader::~line_reader() {
   {
-    const std::lock_guard lock{flow_->mutex};
+    const mutex_guard lock{flow_->mutex};
     flow_->is_stopping = true;
     flow_->changed.notify_all();
   }
@@ -45,14 +45,14 @@ line_reader::~line_reader() {
 
 bool line_reader::deliver(std::string text, bool is_too_long) {
   {
-    std::unique_lock lock{flow_->mutex};
-    flow_->changed.wait(lock, [&] { return flow_->is_stopping || flow_->lines_held < options_.lines_max; });
+    mutex_lock lock{flow_->mutex};
+    while (!flow_->is_stopping && flow_->lines_held >= options_.lines_max) flow_->changed.wait(lock);
     if (flow_->is_stopping) return false;
     ++flow_->lines_held;
   }
   // The permit's deleter frees nothing. It only decrements `lines_held` when the last copy of the permit is gone.
   std::shared_ptr<const void> permit{flow_.get(), [flow = flow_](const void*) {
-                                       const std::lock_guard lock{flow->mutex};
+                                       const mutex_guard lock{flow->mutex};
                                        --flow->lines_held;
                                        flow->changed.notify_all();
                                      }};

@@ -4,10 +4,10 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
@@ -49,10 +49,10 @@ class line_reader {
   /// Counts the delivered lines that are still in use. Each line co-owns this struct through its `permit`, because a
   /// line may outlive the reader.
   struct flow_control {
-    std::mutex mutex;
+    checked_mutex mutex;
     std::condition_variable changed;
-    std::size_t lines_held{0};
-    bool is_stopping{false};
+    std::size_t lines_held MUSTER_GUARDED_BY(mutex){0};
+    bool is_stopping MUSTER_GUARDED_BY(mutex){false};
   };
 
   const options options_;

@@ -36,7 +36,7 @@ line_writer::line_writer(options settings, file_descriptor stop_fd)
 
 line_writer::~line_writer() {
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     is_stopping_ = true;
     changed_.notify_all();
   }
@@ -48,7 +48,7 @@ line_writer::~line_writer() {
 
 bool line_writer::write(std::string line) {
   line.push_back('\n');
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (is_broken_ || queued_.size() + writing_bytes_ + line.size() > options_.bytes_max) return false;
   queued_ += line;
   changed_.notify_all();
@@ -56,13 +56,13 @@ bool line_writer::write(std::string line) {
 }
 
 bool line_writer::is_empty() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return queued_.empty() && writing_bytes_ == 0;
 }
 
 bool line_writer::drain(duration timeout) {
-  std::unique_lock lock{mutex_};
-  return changed_.wait_until(lock, to_steady(now() + timeout), [&] {
+  mutex_lock lock{mutex_};
+  return changed_.wait_until(lock, to_steady(now() + timeout), [&] MUSTER_REQUIRES(mutex_) {
     return is_broken_ || (queued_.empty() && writing_bytes_ == 0);
   }) && !is_broken_;
 }
@@ -71,10 +71,10 @@ void line_writer::run() {
   std::string batch;
   while (true) {
     {
-      std::unique_lock lock{mutex_};
+      mutex_lock lock{mutex_};
       writing_bytes_ = 0;
       changed_.notify_all();
-      changed_.wait(lock, [&] { return is_stopping_ || !queued_.empty(); });
+      while (!is_stopping_ && queued_.empty()) changed_.wait(lock);
       if (is_stopping_) return;
       batch.clear();
       std::swap(batch, queued_);
@@ -83,7 +83,7 @@ void line_writer::run() {
     if (write_all(batch)) continue;
     const int errno_value = errno;
     {
-      const std::lock_guard lock{mutex_};
+      const mutex_guard lock{mutex_};
       is_broken_ = true;
       queued_.clear();
       writing_bytes_ = 0;

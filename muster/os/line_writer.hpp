@@ -4,11 +4,11 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
@@ -48,13 +48,13 @@ class line_writer {
   const options options_;
   const file_descriptor stop_fd_;  // an eventfd that stops the thread
 
-  mutable std::mutex mutex_;
+  mutable checked_mutex mutex_;
   std::condition_variable changed_;
-  // Guarded by `mutex_`.
-  std::string queued_;
-  std::size_t writing_bytes_{0};  // the size of the batch that the thread has taken from `queued_`
-  bool is_stopping_{false};
-  bool is_broken_{false};
+  std::string queued_ MUSTER_GUARDED_BY(mutex_);
+  // The size of the batch that the thread has taken from `queued_`.
+  std::size_t writing_bytes_ MUSTER_GUARDED_BY(mutex_){0};
+  bool is_stopping_ MUSTER_GUARDED_BY(mutex_){false};
+  bool is_broken_ MUSTER_GUARDED_BY(mutex_){false};
 
   std::thread thread_;
 };

@@ -11,11 +11,11 @@
 #include <cstddef>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
 
+#include "muster/base/mutex.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/native_address.hpp"
 #include "muster/os/thread_start.hpp"
@@ -75,17 +75,17 @@ struct name_entry {
 
 /// The lookups and the last addresses of the whole process. No callback runs, or is destroyed, under `mutex`.
 struct name_table {
-  std::mutex mutex;
+  checked_mutex mutex;
   std::condition_variable lookup_ended;
-  std::map<std::string, name_entry> names;
-  std::size_t running_count{0};
+  std::map<std::string, name_entry> names MUSTER_GUARDED_BY(mutex);
+  std::size_t running_count MUSTER_GUARDED_BY(mutex){0};
 
-  std::mutex save_mutex;  ///< guards `save`, and is locked before `mutex`
-  std::function<void(const host_table&)> save;
+  checked_mutex save_mutex;  ///< locked before `mutex`
+  std::function<void(const host_table&)> save MUSTER_GUARDED_BY(save_mutex);
 
   /// Returns false if the lookup cannot start.
   bool request(const std::string& host, waiter caller) {
-    std::unique_lock lock{mutex};
+    mutex_lock lock{mutex};
     if (names.size() >= known_names_max && !names.contains(host)) {
       // Forget the name that has been idle for the longest time. There is one, because fewer lookups may run.
       names.erase(std::ranges::min_element(names, {}, [](const auto& item) {
@@ -107,7 +107,7 @@ struct name_table {
     return true;
   }
 
-  bool start_thread(const std::string& host) {
+  bool start_thread(const std::string& host) MUSTER_REQUIRES(mutex) {
     if (running_count >= running_lookups_max) return false;
     auto thread = try_start_thread("names", [this, host] { run_lookup(host); });
     if (!thread) return false;
@@ -130,13 +130,13 @@ struct name_table {
       }
     }
     publish(host, answer.get(), name_entry::stage::idle);
-    const std::lock_guard lock{mutex};
+    const mutex_guard lock{mutex};
     --running_count;
     lookup_ended.notify_all();
   }
 
   void answer_from_memory(const std::string& host) {
-    std::unique_lock lock{mutex};
+    mutex_lock lock{mutex};
     auto& entry = names.at(host);
     entry.lookup = name_entry::stage::slow;
     if (!entry.last) return;
@@ -147,7 +147,7 @@ struct name_table {
   }
 
   void publish(const std::string& host, resolution answer, name_entry::stage next) {
-    std::unique_lock lock{mutex};
+    mutex_lock lock{mutex};
     auto& entry = names.at(host);
     const auto before = entry.last.value_or(resolution{});
     if (!answer.is_confirmed) answer.addresses = before.addresses;
@@ -163,9 +163,9 @@ struct name_table {
   }
 
   void save_last_addresses() {
-    const std::lock_guard saving{save_mutex};
+    const mutex_guard saving{save_mutex};
     host_table content;
-    std::unique_lock lock{mutex};
+    mutex_lock lock{mutex};
     for (const auto& [host, entry] : names) {
       if (entry.is_kept && entry.last && entry.last->usable()) content[host] = entry.last->addresses;
     }
@@ -208,7 +208,7 @@ result<std::vector<std::string>> resolution::usable() const {
 
 name_resolver::~name_resolver() {
   std::vector<std::vector<waiter>> dropped;
-  const std::lock_guard lock{process_names().mutex};
+  const mutex_guard lock{process_names().mutex};
   for (auto& [host, entry] : process_names().names) {
     dropped.push_back(name_table::take_waiters(entry, [this](const waiter& one) { return one.owner == this; }));
   }
@@ -244,25 +244,25 @@ void prefetch_host(const std::string& host) {
 }
 
 std::optional<resolution> last_lookup_of(const std::string& host) {
-  const std::lock_guard lock{process_names().mutex};
+  const mutex_guard lock{process_names().mutex};
   const auto found = process_names().names.find(host);
   return found != process_names().names.end() ? found->second.last : std::nullopt;
 }
 
 void await_lookups() {
-  std::unique_lock lock{process_names().mutex};
-  process_names().lookup_ended.wait(lock, [] { return process_names().running_count == 0; });
+  mutex_lock lock{process_names().mutex};
+  while (process_names().running_count != 0) process_names().lookup_ended.wait(lock);
 }
 
 void restore_last_addresses(const host_table& stored) {
-  const std::lock_guard lock{process_names().mutex};
+  const mutex_guard lock{process_names().mutex};
   for (const auto& [host, addresses] : stored) {
     process_names().names.try_emplace(host, name_entry{.is_kept = true, .last = resolution{addresses}});
   }
 }
 
 void keep_last_addresses(std::function<void(const host_table&)> save) {
-  std::unique_lock saving{process_names().save_mutex};
+  mutex_lock saving{process_names().save_mutex};
   process_names().save = std::move(save);
   saving.unlock();
   process_names().save_last_addresses();

@@ -7,7 +7,7 @@
 #include <array>
 #include <csignal>
 
-#include "muster/os/run_in_child.hpp"
+#include "muster/os/run_in_child.test.hpp"
 
 namespace muster::os {
 namespace {

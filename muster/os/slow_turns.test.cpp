@@ -47,9 +47,9 @@ TEST_P(a_slow_turn_on, is_logged_with_its_message_while_it_still_blocks) {
   const auto baker = system_.spawn<bake>({.name = "baker", .threads = GetParam()}, [this](bake) { opened_.wait(); });
   (void)system_.ask(baker, bake{}, test_timeout);
   expect_named("/user/baker#", "test.slow_turns.bake");
-  EXPECT_GE(pool_->thread_figures().slow_turns, 1U);
+  EXPECT_GE(pool_->thread_metrics().slow_turns, 1U);
   if (GetParam() == actor_threads::shared) {
-    EXPECT_GE(pool_->thread_figures().slow_shared_turns, 1U);
+    EXPECT_GE(pool_->thread_metrics().slow_shared_turns, 1U);
   }
 }
 
@@ -97,9 +97,9 @@ TEST_F(a_slow_turn, of_many_actors_at_once_is_counted_but_does_not_flood_the_log
   for (std::size_t i = 0; i < count; ++i) {
     system_.spawn<bake>({.threads = actor_threads::blocking}, [this](bake) { opened_.wait(); }).tell({});
   }
-  EXPECT_TRUE(tests::eventually([&] { return pool_->thread_figures().slow_turns >= count; }));
-  EXPECT_LT(pool_->thread_figures().slow_shared_turns, count);
-  EXPECT_EQ(pool_->thread_figures().blocking.running_turns, count);
+  EXPECT_TRUE(tests::eventually([&] { return pool_->thread_metrics().slow_turns >= count; }));
+  EXPECT_LT(pool_->thread_metrics().slow_shared_turns, count);
+  EXPECT_EQ(pool_->thread_metrics().blocking.running_turns, count);
   door_.set_value();
   EXPECT_TRUE(system_.shutdown(test_timeout));
   const auto lines = log_.lines();
@@ -109,7 +109,7 @@ TEST_F(a_slow_turn, of_many_actors_at_once_is_counted_but_does_not_flood_the_log
 TEST_F(a_slow_turn, is_searched_for_safely_while_actors_end) {
   for (int i = 0; i < 2000; ++i) {
     system_.spawn<int>("", [](auto& self, int) { self.stop(); }).tell(1);
-    for (const auto& handler : pool_->thread_figures().handlers) EXPECT_TRUE(handler.actor->path().starts_with("/"));
+    for (const auto& handler : pool_->thread_metrics().handlers) EXPECT_TRUE(handler.actor->path().starts_with("/"));
   }
 }
 

@@ -43,7 +43,7 @@ result<std::shared_ptr<socket_poller>> socket_poller::make() {
 
 bool socket_poller::when_readable(int socket, task callback, bool is_drained) {
   std::unique_ptr<runnable> turn = std::make_unique<socket_turn>(std::move(callback));
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const auto [entry, is_new] = watches_.try_emplace(socket);
   entry->second.callback.swap(turn);
   if (std::exchange(entry->second.is_armed, is_drained) && is_drained) return true;
@@ -57,7 +57,7 @@ bool socket_poller::when_readable(int socket, task callback, bool is_drained) {
 }
 
 void socket_poller::forget(int socket) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const auto entry = watches_.extract(socket);
   lock.unlock();  // unlock first, because the callback's destructor may call this poller
   if (entry) ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, socket, nullptr);
@@ -70,7 +70,7 @@ socket_poller::events socket_poller::wait(std::optional<duration> timeout) {
   const int count = ::epoll_wait(epoll_.get(), ready.data(), events_max, static_cast<int>(timeout_ms));
   events out{.has_event = count > 0};
   if (!out.has_event) return out;
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   for (const epoll_event& event : std::span{ready}.first(static_cast<std::size_t>(count))) {
     const int source = event.data.fd;
     if (source == interrupter_.get()) {

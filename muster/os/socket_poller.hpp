@@ -1,15 +1,15 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <unordered_map>
 
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/task.hpp"
 #include "muster/os/file.hpp"
-#include "muster/os/turn_schedule.hpp"
+#include "muster/os/pool/turn_schedule.hpp"
 
 namespace muster::os {
 
@@ -57,8 +57,8 @@ class socket_poller {
 
   const file_descriptor epoll_;
   const file_descriptor interrupter_;
-  std::mutex mutex_;
-  std::unordered_map<int, watch> watches_;  // the sockets that are registered with `epoll_`
+  checked_mutex mutex_;
+  std::unordered_map<int, watch> watches_ MUSTER_GUARDED_BY(mutex_);  // the sockets that are registered with `epoll_`
 };
 
 }  // namespace muster::os

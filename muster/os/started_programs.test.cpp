@@ -20,7 +20,7 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/os/actor_pool.test.hpp"
-#include "muster/os/run_in_child.hpp"
+#include "muster/os/run_in_child.test.hpp"
 #include "muster/os/signals.hpp"
 
 namespace muster::os {

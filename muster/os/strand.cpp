@@ -23,7 +23,7 @@ strand::~strand() { stop(); }
 bool strand::push(task& function, bool is_bounded, bool& is_full) {
   bool must_wake = false;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (is_stopping_) return false;
     if (is_bounded && queue_.size() >= options_.queue_max) {
       ++counters_.refused;
@@ -58,7 +58,7 @@ strand::timer strand::at(instant deadline, task function) {
   timer id;
   bool must_wake = false;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     id = timer{deadline, ++last_timer_number_};
     if (is_stopping_) return id;
     const auto inserted = timers_.emplace(id, std::move(function)).first;
@@ -72,7 +72,7 @@ strand::timer strand::at(instant deadline, task function) {
 bool strand::cancel(const timer& id) {
   // Declared before the lock, so that the function is destroyed after the unlock: its destructor may post.
   task cancelled;
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto found = timers_.find(id);
   if (found == timers_.end()) return false;
   cancelled = std::move(found->second);
@@ -84,7 +84,7 @@ void strand::at_turn_end(task hook) { turn_end_hook_ = std::move(hook); }
 
 void strand::wake_at(instant deadline) {
   // No wake-up is needed: the caller is the strand's own thread, which reads `wake_at_` before it sleeps.
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   wake_at_ = deadline;
 }
 
@@ -95,7 +95,7 @@ void strand::run_due_timers(instant cutoff) {
   while (true) {
     task function;
     {
-      const std::lock_guard lock{mutex_};
+      const mutex_guard lock{mutex_};
       if (timers_.empty() || timers_.begin()->first.deadline > cutoff) return;
       function = std::move(timers_.begin()->second);
       timers_.erase(timers_.begin());
@@ -110,7 +110,7 @@ void strand::run() noexcept {
   bool is_last_turn = false;
   while (!is_last_turn) {
     {
-      std::unique_lock lock{mutex_};
+      mutex_lock lock{mutex_};
       while (queue_.empty() && !is_stopping_) {
         const instant deadline = timers_.empty() ? wake_at_ : std::min(wake_at_, timers_.begin()->first.deadline);
         if (deadline <= os::now()) break;
@@ -146,7 +146,7 @@ void strand::run() noexcept {
     if (batch_.capacity() > batch_capacity_max) batch_ = std::vector<task>{};
     if (turn_end_hook_) turn_end_hook_();
     const duration elapsed = os::now() - start_time;
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     counters_.longest_turn = std::max(counters_.longest_turn, elapsed);
   }
   // Clear the id, because a later thread may get the same one and would then pass `is_current_thread`.
@@ -155,22 +155,22 @@ void strand::run() noexcept {
 
 void strand::stop() {
   MUSTER_INVARIANT(!is_current_thread(), "a strand cannot wait for its own end");
-  const std::lock_guard stop_lock{stop_mutex_};
+  const mutex_guard stop_lock{stop_mutex_};
   if (!thread_.joinable()) return;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     is_stopping_ = true;
     is_sleeping_ = false;
   }
   wake_.notify_one();
   thread_.join();
   std::map<timer, task> never_run;
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   never_run.swap(timers_);
 }
 
 strand::usage strand::current_usage() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   usage out = counters_;
   out.depth = queue_.size();
   out.queue_max = options_.queue_max;

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <utility>
@@ -14,6 +13,7 @@
 
 #include "muster/base/executor.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/task.hpp"
 #include "muster/os/clock.hpp"
@@ -102,24 +102,23 @@ class strand final : public executor {
 
   const options options_;
 
-  mutable std::mutex mutex_;
+  mutable checked_mutex mutex_;
   std::condition_variable wake_;
-  // Guarded by `mutex_`.
-  std::vector<task> queue_;
-  std::map<timer, task> timers_;
-  std::uint64_t last_timer_number_ = 0;
-  usage counters_;
-  bool is_sleeping_ = false;
-  bool is_stopping_ = false;
-  instant wake_at_ = instant_never;
+  std::vector<task> queue_ MUSTER_GUARDED_BY(mutex_);
+  std::map<timer, task> timers_ MUSTER_GUARDED_BY(mutex_);
+  std::uint64_t last_timer_number_ MUSTER_GUARDED_BY(mutex_) = 0;
+  usage counters_ MUSTER_GUARDED_BY(mutex_);
+  bool is_sleeping_ MUSTER_GUARDED_BY(mutex_) = false;
+  bool is_stopping_ MUSTER_GUARDED_BY(mutex_) = false;
+  instant wake_at_ MUSTER_GUARDED_BY(mutex_) = instant_never;
 
   // Used only by the strand's thread.
   std::vector<task> batch_;  // the functions that the current turn took from `queue_`
   task turn_end_hook_;
 
-  std::mutex stop_mutex_;
+  checked_mutex stop_mutex_;
   std::atomic<std::thread::id> thread_id_;
-  std::thread thread_;
+  std::thread thread_ MUSTER_GUARDED_BY(stop_mutex_);
 };
 
 }  // namespace muster::os

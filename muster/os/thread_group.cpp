@@ -10,7 +10,7 @@ namespace muster::os {
 
 result<void> thread_group::start(std::function<void()> body) {
   // The new thread locks the mutex before it uses its entry, so the entry is complete by then.
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto entry = running_.emplace(running_.end());
   auto started = try_start_thread(name_, [this, entry, body = std::move(body)] mutable {
     unblock_signals_in_started_programs();
@@ -29,7 +29,7 @@ result<void> thread_group::start(std::function<void()> body) {
 void thread_group::on_thread_exit(std::list<std::thread>::iterator entry) noexcept {
   std::thread previous;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     previous = std::exchange(last_ended_, std::move(*entry));
     running_.erase(entry);
     // Notify before unlocking, because the group may be destroyed right after the unlock. If several threads call
@@ -40,8 +40,8 @@ void thread_group::on_thread_exit(std::list<std::thread>::iterator entry) noexce
 }
 
 void thread_group::join() {
-  std::unique_lock lock{mutex_};
-  all_ended_.wait(lock, [&] { return running_.empty(); });
+  mutex_lock lock{mutex_};
+  while (!running_.empty()) all_ended_.wait(lock);
   std::thread last = std::move(last_ended_);
   lock.unlock();
   if (last.joinable()) last.join();

@@ -3,10 +3,10 @@
 #include <condition_variable>
 #include <functional>
 #include <list>
-#include <mutex>
 #include <string>
 #include <thread>
 
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 
 namespace muster::os {
@@ -34,11 +34,10 @@ class thread_group {
   void on_thread_exit(std::list<std::thread>::iterator entry) noexcept;
 
   const std::string name_;
-  std::mutex mutex_;
+  checked_mutex mutex_;
   std::condition_variable all_ended_;
-  // Guarded by `mutex_`.
-  std::list<std::thread> running_;
-  std::thread last_ended_;
+  std::list<std::thread> running_ MUSTER_GUARDED_BY(mutex_);
+  std::thread last_ended_ MUSTER_GUARDED_BY(mutex_);
 };
 
 }  // namespace muster::os

@@ -14,9 +14,9 @@
 #include <cerrno>
 #include <cstdio>
 #include <map>
-#include <mutex>
 #include <string_view>
 
+#include "muster/base/mutex.hpp"
 #include "muster/os/started_programs.hpp"
 
 namespace muster::os {
@@ -79,8 +79,8 @@ int wait_for_status(pid_t child) {
 struct command_streams {
   static constexpr pid_t owned_by_c_library = 0;
 
-  std::mutex mutex;
-  std::map<int, pid_t> shells;  ///< the shell's process id, by the stream's file descriptor
+  checked_mutex mutex;
+  std::map<int, pid_t> shells MUSTER_GUARDED_BY(mutex);  ///< the shell's process id, by the stream's file descriptor
 };
 
 command_streams& open_streams() {
@@ -154,7 +154,7 @@ int wrapped_system(const char* command) {
 
 FILE* wrapped_popen(const char* command, const char* mode) {
   auto& streams = open_streams();
-  const std::lock_guard lock{streams.mutex};
+  const mutex_guard lock{streams.mutex};
   if (unblocks_signals_in_started_programs()) return open_command(command, mode, streams.shells);
   FILE* const stream = real_popen(command, mode);
   if (stream != nullptr) streams.shells[::fileno(stream)] = command_streams::owned_by_c_library;
@@ -166,7 +166,7 @@ int wrapped_pclose(FILE* stream) {
   // Set close-on-exec, so that no new command inherits the stream between the removal of its entry and its closing.
   ::fcntl(own_end, F_SETFD, FD_CLOEXEC);
   auto& streams = open_streams();
-  std::unique_lock lock{streams.mutex};
+  mutex_lock lock{streams.mutex};
   const auto entry = streams.shells.extract(own_end);
   lock.unlock();
   if (!entry || entry.mapped() == command_streams::owned_by_c_library) return real_pclose(stream);

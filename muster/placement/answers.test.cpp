@@ -165,6 +165,28 @@ TEST_F(a_fast_sender, that_waits_for_room_loses_nothing_while_the_singleton_wait
   EXPECT_EQ(dead_letters_of("B"), 0U);
 }
 
+TEST_F(a_fast_sender, does_not_poll_while_its_messages_wait_for_the_restart_of_the_singleton) {
+  start_hosts({"A"});
+  const auto singleton = singletons_.at("A").ref();
+  for (int i = 0; i < 2; ++i) {  // the second start waits for a second
+    nodes_.system("A").stop(services("A").lookup(note_key).refs[0]);
+    nodes_.run(milliseconds{50});
+  }
+  singleton.tell({});
+  const auto woken = std::make_shared<std::size_t>(0);
+  const auto wait = [woken, singleton](auto& self, const note&) {
+    when_room(self, singleton, seconds{60}, [woken](const result<void>& room) { *woken += room ? 1U : 0U; });
+  };
+  for (int i = 0; i < 100; ++i) nodes_.system("A").spawn<note>("", wait).tell({});
+  nodes_.run(milliseconds{1});
+  std::size_t steps = 0;
+  (void)nodes_.executor->run_until([&] { return ++steps == 0; }, nodes_.executor->now() + milliseconds{500});
+  EXPECT_LT(steps, 100U);
+  EXPECT_EQ(*woken, 0U);
+  nodes_.run(seconds{1});
+  EXPECT_EQ(*woken, 100U);
+}
+
 TEST_F(a_fast_sender, that_is_an_actor_continues_when_there_is_room) {
   struct flooder final : actor<note> {
     explicit flooder(actor_ref<note> to) : target{std::move(to)} {}

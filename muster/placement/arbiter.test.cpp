@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "muster/cluster/lease/roster.hpp"
+#include "muster/cluster/lease/lease_record.hpp"
 #include "muster/placement/test_hosts.hpp"
 
 namespace muster::placement::testing {
@@ -26,7 +26,7 @@ class queued_arbiter final : public arbiter::port {
   }
   [[nodiscard]] names listed() const {
     names out;
-    const auto content = cluster::parse_roster(record_.value).value();
+    const auto content = cluster::parse_lease_record(record_.value).value();
     for (const auto& entry : content.entries) out.insert(entry.node.name);
     return out;
   }
@@ -140,7 +140,7 @@ TEST_F(arbitrated_hosts, hosting_outlasts_a_short_outage_and_returns_after_a_lon
   EXPECT_EQ(singleton_history_.running_on, names{"A"});
 }
 
-TEST_F(arbitrated_hosts, a_new_region_does_not_trust_a_roster_that_is_older_than_itself) {
+TEST_F(arbitrated_hosts, a_new_region_does_not_trust_a_lease_record_that_is_older_than_itself) {
   found(1);
   const entities<note> rooms{nodes_.system("A"), nodes_.at("A").handle, "room"};
   rooms.host<recorder>(std::string{"A"}, &histories_);

@@ -8,7 +8,7 @@
 
 namespace muster::placement {
 
-void dispatcher::add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded) {
+void dispatcher::add_to_backlog(state& locked, key_target& to, erased_message_ptr item, bytes encoded) {
   item->grant_credit();
   ++locked.exempt_count;
   locked.backlogs.try_emplace(std::string{to.key()}, backlog{&to})
@@ -19,7 +19,7 @@ void dispatcher::add_to_backlog(state& locked, key_endpoint& to, erased_message_
                                          .is_exempt = true});
 }
 
-dispatcher::attempt dispatcher::deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
+dispatcher::attempt dispatcher::deliver_to_leaving(state& locked, key_target& to, erased_message_ptr& item,
                                                    const bytes& encoded) {
   if (!locked.backlogs.contains(to.key())) return deliver(locked, to, item, local_actors::handoff_stage::leaves);
   add_to_backlog(locked, to, std::move(item), encoded);
@@ -30,7 +30,7 @@ bool dispatcher::handle_ended(const actor_ended& notice) {
   return state_.with([&](state& locked) {
     auto [has_failed_to_start, leftovers] = locked.actors->handle_ended(notice);
     if (leftovers.empty()) return has_failed_to_start;
-    const boost::intrusive_ptr<key_endpoint> to{new key_endpoint{shared_from_this(), notice.key}};
+    const boost::intrusive_ptr<key_target> to{new key_target{shared_from_this(), notice.key}};
     for (auto& [item, encoded] : leftovers) add_to_backlog(locked, *to, std::move(item), std::move(encoded));
     return has_failed_to_start;
   });
@@ -90,7 +90,7 @@ void dispatcher::settle_backlogs(state& locked) const {
   }
 }
 
-void dispatcher::list_backlogs(const state& locked, const slot_set& slots, std::vector<kept_key>& keys) {
+void dispatcher::list_backlogs(const state& locked, const slot_set& slots, std::vector<pinned_key>& keys) {
   for (const auto& [key, left] : locked.backlogs) {
     const key_hash hash = left.to->hashed_key();
     if (!left.messages.empty() && slots[slot_of(hash)] && locked.table.is_leaving(hash)) keys.push_back({hash});

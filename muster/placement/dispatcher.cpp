@@ -35,11 +35,11 @@ class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidel
 
 }  // namespace
 
-bool dispatcher::state::is_direct(const key_endpoint& to) const {
+bool dispatcher::state::is_direct(const key_target& to) const {
   return table.local()[to.slot()] && !waiting.contains(to.key()) && !table.holder_of(to.hashed_key());
 }
 
-bool dispatcher::state::is_unroutable(const key_endpoint& to) const {
+bool dispatcher::state::is_unroutable(const key_target& to) const {
   return (refuses == refusal::unroutable || !outage.empty()) && !table.local()[to.slot()] &&
          table.remote_owner(to.slot()) == nullptr && !table.holder_of(to.hashed_key()) &&
          !table.is_leaving(to.hashed_key());
@@ -51,8 +51,8 @@ bool dispatcher::is_valid(std::string_view key) const noexcept {
   return setup_.kind == layout::singleton ? key == singleton_key : !key.empty() && key.size() <= key_bytes_max;
 }
 
-actor_kernel::endpoint_ptr dispatcher::find(std::string_view key) {
-  return is_valid(key) ? new key_endpoint{shared_from_this(), key} : nullptr;
+actor_kernel::ref_target_ptr dispatcher::find(std::string_view key) {
+  return is_valid(key) ? new key_target{shared_from_this(), key} : nullptr;
 }
 
 std::optional<actor_node> dispatcher::node_of(std::string_view key) const {
@@ -87,7 +87,7 @@ std::vector<std::uint64_t> dispatcher::sent_asks(
       for (const waiting_message& entry : queue) unsent.insert(entry.item->request.get());
     }
     for (const auto& ask : asks) {
-      const auto& to = static_cast<const key_endpoint&>(*ask->target());
+      const auto& to = static_cast<const key_target&>(*ask->target());
       if (matches(locked.table, to.hashed_key()) && !unsent.contains(&ask->record())) {
         numbers.push_back(ask->record().ask);
       }
@@ -96,29 +96,33 @@ std::vector<std::uint64_t> dispatcher::sent_asks(
   return numbers;
 }
 
-bool dispatcher::has_room(const key_endpoint& to) const {
-  return state_.with([&](const state& locked) {
-    if (!can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
+std::optional<actor_kernel::wait_key> dispatcher::backpressure(const key_target& to) const {
+  const actor_kernel::wait_key for_queues{&setup_.kernel->waits, queues_source(), to.hash()};
+  const actor_kernel::wait_key for_routes{&setup_.kernel->waits, routes_source(), to.hash()};
+  return state_.with([&](const state& locked) -> std::optional<actor_kernel::wait_key> {
+    if (!can_wait(locked, to.key(), /*size_bytes=*/0)) return for_queues;
     if (const auto queue = locked.waiting.find(to.key()); queue != locked.waiting.end()) {
       // Messages are already waiting, so the sender should pause. But guests can keep a queue non-empty forever. In
       // that case, give local senders a share of the queue's limits, so that they do not starve.
+      if (!queue->second.front().item->is_from_guest()) return for_queues;
+      if (!locked.is_throttled(to)) return for_routes;
       constexpr std::size_t share_divisor = 8;
-      return queue->second.front().item->is_from_guest() && locked.is_throttled(to) &&
-             locked.waiting_count <= setup_.options.waiting_max / share_divisor &&
-             locked.waiting_bytes <= setup_.options.waiting_bytes_max / share_divisor;
+      const bool has_share = locked.waiting_count <= setup_.options.waiting_max / share_divisor &&
+                             locked.waiting_bytes <= setup_.options.waiting_bytes_max / share_divisor;
+      return has_share ? std::nullopt : std::optional{for_queues};
     }
-    if (locked.table.holder_of(to.hashed_key())) return false;
+    if (locked.table.holder_of(to.hashed_key())) return for_routes;
     if (locked.table.local()[to.slot()]) {
       const auto actor = locked.actors->find(to);
-      return !actor || actor->has_room();
+      return actor ? actor->backpressure() : std::nullopt;
     }
     const actor_node* const owner = locked.table.remote_owner(to.slot());
     const auto cluster_route = owner != nullptr ? setup_.kernel->route() : nullptr;
-    return cluster_route == nullptr || cluster_route->has_room({*owner, to.path(), any_incarnation});
+    return cluster_route ? cluster_route->backpressure({*owner, to.path(), any_incarnation}) : std::nullopt;
   });
 }
 
-actor_kernel::endpoint_ptr dispatcher::local_actor(const key_endpoint& to) const {
+actor_kernel::ref_target_ptr dispatcher::local_actor(const key_target& to) const {
   return state_.with([&](const state& locked) { return locked.is_direct(to) ? locked.actors->find(to) : nullptr; });
 }
 
@@ -136,7 +140,7 @@ cluster::lease_holder_metrics dispatcher::metrics() const {
 
 // --- messages ---
 
-std::optional<tell_outcome> dispatcher::try_deliver(const key_endpoint& to, actor_kernel::undecoded_message& item) {
+std::optional<tell_outcome> dispatcher::try_deliver(const key_target& to, actor_kernel::undecoded_message& item) {
   if (!has_guest_traffic_ && cluster::is_guest_name(item.sender().name)) has_guest_traffic_ = true;
   return state_.with([&](state& locked) {
     return locked.is_direct(to) ? locked.actors->deliver(to, item, handoff_stage::stays) : std::nullopt;
@@ -154,7 +158,7 @@ bool dispatcher::try_send_away(std::string_view key, erased_message& item) {
   });
 }
 
-tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
+tell_outcome dispatcher::send(key_target& to, erased_message_ptr& item) {
   if (may_be_local_.at(to.slot()).load(std::memory_order_relaxed)) {
     const auto outcome = state_.with([&](state& locked) -> attempt {
       const bool is_outsider =
@@ -171,7 +175,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
   return outcome;
 }
 
-tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item, bytes& encoded,
+tell_outcome dispatcher::send_or_queue(state& locked, key_target& to, erased_message_ptr& item, bytes& encoded,
                                        message_queue& finished) const {
   const bool is_unroutable = has_waiting_sender(*item) && locked.is_unroutable(to);
   if (locked.is_closed || (is_unroutable && locked.refuses == refusal::unroutable)) return tell_outcome::stopped;
@@ -236,7 +240,7 @@ bool dispatcher::can_wait(const state& locked, std::string_view key, std::size_t
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
 
-dispatcher::attempt dispatcher::deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
+dispatcher::attempt dispatcher::deliver(state& locked, const key_target& to, erased_message_ptr& item,
                                         handoff_stage stay) {
   if (!locked.actors) return std::nullopt;
   locked.actors->prepare(*item);
@@ -267,7 +271,7 @@ dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& no
   return std::nullopt;  // the node is unreachable, or its send queue is full
 }
 
-dispatcher::attempt dispatcher::try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
+dispatcher::attempt dispatcher::try_send(state& locked, const key_target& to, erased_message_ptr& item,
                                          byte_view encoded) const {
   if (locked.table.holder_of(to.hashed_key())) return std::nullopt;
   if (locked.table.local()[to.slot()]) return deliver(locked, to, item, handoff_stage::stays);
@@ -320,7 +324,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   while (!queue.empty() && try_finish_first(locked, queue, finished)) {
   }
   if (queue.empty()) return;
-  const key_endpoint& to = *queue.front().to;
+  const key_target& to = *queue.front().to;
   if (const auto host = locked.table.holder_of(to.hashed_key())) return flush_needed(locked, *host, queue, finished);
   if (!locked.is_unroutable(to)) return;
   for (auto next = queue.begin(); next != queue.end();) {
@@ -334,7 +338,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
 }
 
 bool dispatcher::is_needed(const holder& host, const waiting_message& entry) noexcept {
-  if ((entry.was_local && host.node == nullptr) || host.needed_depth == kept_key::all_messages) return true;
+  if ((entry.was_local && host.node == nullptr) || host.needed_depth == pinned_key::all_messages) return true;
   return host.needed_depth != 0 && depth_of(*entry.item) >= host.needed_depth;
 }
 
@@ -364,6 +368,7 @@ void dispatcher::flush_needed(state& locked, const holder& host, message_queue& 
 }
 
 void dispatcher::reject_refused(const message_queue& finished) const {
+  if (!finished.empty()) setup_.kernel->waits.wake_each(queues_source());
   for (const waiting_message& entry : finished) {
     if (entry.failure == dead_letter_reason::expired) setup_.record_refusal(request_outcome::expired);
     if (!entry.failure) continue;
@@ -388,6 +393,7 @@ void dispatcher::flush() {
     std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
     send_backlogs(locked, finished);
   });
+  setup_.kernel->waits.wake_each(routes_source());
   reject_refused(finished);
 }
 
@@ -417,6 +423,8 @@ void dispatcher::set_lease(std::shared_ptr<const actor_kernel::lease> lease) {
     locked.table.handle_lost_lease();
     if (locked.actors) locked.actors->set_lease(std::move(lease));
   });
+  // A sender may wait for the mailbox of an actor that has now lost its key, but is stuck in a handler.
+  setup_.kernel->waits.wake_all();
 }
 
 void dispatcher::set_routes(routes current) {
@@ -446,7 +454,7 @@ void dispatcher::set_outage(std::string cause) {
 slot_set dispatcher::vacate(const slot_set& slots) {
   slot_set vacated;
   if (slots.none()) return vacated;
-  std::vector<kept_key> unsent;
+  std::vector<pinned_key> unsent;
   state_.with([&](const state& locked) { list_backlogs(locked, slots, unsent); });
   const slot_set with_backlogs = slots_of(unsent);
   // Release the lock after each slot (a group of keys), so that senders can run in between.
@@ -460,23 +468,23 @@ slot_set dispatcher::vacate(const slot_set& slots) {
   return vacated;
 }
 
-kept_keys dispatcher::review_kept(const slot_set& stopping, std::size_t count_max) {
+pinned_keys dispatcher::review_pinned(const slot_set& stopping, std::size_t count_max) {
   return state_.with([&](state& locked) {
-    const slot_set listed = locked.table.own_kept_slots() & ~stopping;
-    std::vector<kept_key> keys;
+    const slot_set listed = locked.table.own_pinned_slots() & ~stopping;
+    std::vector<pinned_key> keys;
     // If an actor was still serving asks, keep its key in the list until the next call, because more asks may be in
     // flight.
-    for (const kept_key& key : locked.table.own_kept()) {
+    for (const pinned_key& key : locked.table.own_pinned()) {
       if (key.needed_depth != 0 && listed[slot_of(key.hash)]) keys.push_back({key.hash});
     }
     for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
       if (listed[slot]) locked.actors->list_leaving(slot, keys);
     }
-    std::vector<kept_key> unsent;
+    std::vector<pinned_key> unsent;
     list_backlogs(locked, listed, keys);
     list_backlogs(locked, stopping, unsent);
     std::array<std::size_t, slots_max> unsent_counts{};
-    for (const kept_key& key : unsent) ++unsent_counts.at(slot_of(key.hash));
+    for (const pinned_key& key : unsent) ++unsent_counts.at(slot_of(key.hash));
     slot_set added;
     std::size_t count = keys.size();
     for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
@@ -487,9 +495,9 @@ kept_keys dispatcher::review_kept(const slot_set& stopping, std::size_t count_ma
       locked.actors->list_leaving(slot, keys);
     }
     list_backlogs(locked, added, keys);
-    locked.table.set_own_kept(sorted(std::move(keys)), stopping);
+    locked.table.set_own_pinned(sorted(std::move(keys)), stopping);
     settle_backlogs(locked);
-    return locked.table.own_kept();
+    return locked.table.own_pinned();
   });
 }
 

@@ -31,10 +31,10 @@ namespace muster::placement {
 /// A *region* manages the singleton, or the kind of entities, on this node. Its `region_actor` tells the dispatcher
 /// which slots are local and which nodes own the others.
 ///
-/// The messages for a `kept_key` wait too, except for the asks that its actor needs to finish its work. Such an ask
+/// The messages for a `pinned_key` wait too, except for the asks that its actor needs to finish its work. Such an ask
 /// overtakes other senders' messages, but its own sender's earlier messages are delivered first. The messages that the
-/// actor leaves unhandled are its *backlog*. The backlog is sent to the next owner while the key is still kept, and is
-/// delivered before all waiting messages (backlogs.cpp).
+/// actor leaves unhandled are its *backlog*. The backlog is sent to the next owner while the key is still pinned, and
+/// is delivered before all waiting messages (backlogs.cpp).
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
@@ -52,17 +52,17 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // --- from any thread ---
 
   [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
-  /// Returns a `key_endpoint`, which is what an `actor_ref` to the key's actor points to. Returns null if the key is
+  /// Returns a `key_target`, which is what an `actor_ref` to the key's actor points to. Returns null if the key is
   /// empty or longer than `key_bytes_max`. For a singleton, only `singleton_key` is valid.
-  [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
+  [[nodiscard]] actor_kernel::ref_target_ptr find(std::string_view key) override;
   /// Routes a type-erased message. If a local actor or the queue takes the message, `item` becomes null. If the message
   /// is refused, or its bytes are sent to another node at once, the caller still owns `item`.
-  [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, erased_message_ptr& item);
+  [[nodiscard]] actor_kernel::tell_outcome send(key_target& to, erased_message_ptr& item);
   /// The fast path for remote keys. Returns true if the message was sent to the node that owns the key's slot.
   [[nodiscard]] bool try_send_away(std::string_view key, erased_message& item);
   /// Gives the message to the key's local actor, which owns it if the outcome is `accepted`. Returns nullopt if it must
   /// go through `send`.
-  [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_deliver(const key_endpoint& to,
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_deliver(const key_target& to,
                                                                       actor_kernel::undecoded_message& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
@@ -71,9 +71,10 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// `matches` runs under the dispatcher's lock.
   [[nodiscard]] std::vector<std::uint64_t> sent_asks(
       const std::function<bool(const route_table&, key_hash)>& matches) const;
-  [[nodiscard]] bool has_room(const key_endpoint& to) const;
+  /// Says what a sender to the key must wait for: a mailbox, a link, or the messages or the handoff that delay it here.
+  [[nodiscard]] std::optional<actor_kernel::wait_key> backpressure(const key_target& to) const;
   /// The actor of this node whose mailbox takes the key's messages now, or null.
-  [[nodiscard]] actor_kernel::endpoint_ptr local_actor(const key_endpoint& to) const;
+  [[nodiscard]] actor_kernel::ref_target_ptr local_actor(const key_target& to) const;
   [[nodiscard]] cluster::lease_holder_metrics metrics() const;
 
   // --- for the messages of guests (guest_queues.cpp) ---
@@ -109,13 +110,13 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void set_outage(std::string cause);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
-  /// Rebuilds and returns the list of *kept keys*, whose actors stay on this node to finish their work while their
+  /// Rebuilds and returns the list of *pinned keys*, whose actors stay on this node to finish their work while their
   /// slots move on. The new list has:
   /// - the keys from the old list that are still needed;
   /// - the keys of the running actors in the `stopping` slots, for as many slots as fit within `count_max` keys.
   ///
   /// Afterwards, `route_table::is_leaving` is false for the other keys of those slots.
-  [[nodiscard]] kept_keys review_kept(const slot_set& stopping, std::size_t count_max);
+  [[nodiscard]] pinned_keys review_pinned(const slot_set& stopping, std::size_t count_max);
   void stop_stalled(const actor_kernel::stop_schedule& times);
   /// True if the singleton should start here: its slot is local, and it runs neither here nor on its previous host.
   [[nodiscard]] bool lacks_singleton() const;
@@ -132,7 +133,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
  private:
   struct waiting_message {
-    boost::intrusive_ptr<key_endpoint> to;
+    boost::intrusive_ptr<key_target> to;
     erased_message_ptr item;
     bytes encoded;  ///< `item` as bytes, for another node; its size counts towards `waiting_bytes`
     instant deadline;
@@ -148,7 +149,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   using message_queue = std::list<waiting_message>;
 
   struct backlog {
-    boost::intrusive_ptr<key_endpoint> to;
+    boost::intrusive_ptr<key_target> to;
     message_queue messages{};
   };
   static constexpr std::uint64_t other_nodes = UINT64_MAX;
@@ -176,31 +177,31 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     bool is_closed{false};
 
     /// True if new messages for the key go straight to its actor on this node.
-    [[nodiscard]] bool is_direct(const key_endpoint& to) const;
+    [[nodiscard]] bool is_direct(const key_target& to) const;
     /// True if requests for the key are refused, because no actor will take them before this node has left, or because
     /// of an outage.
-    [[nodiscard]] bool is_unroutable(const key_endpoint& to) const;
+    [[nodiscard]] bool is_unroutable(const key_target& to) const;
     /// True if only backpressure from the owning node can delay a guest's message for the key.
-    [[nodiscard]] bool is_throttled(const key_endpoint& to) const;
+    [[nodiscard]] bool is_throttled(const key_target& to) const;
   };
 
   [[nodiscard]] bool is_valid(std::string_view key) const noexcept;
   [[nodiscard]] bool can_wait(const state& locked, std::string_view key, std::size_t size_bytes) const;
   [[nodiscard]] bool may_expire(const erased_message& item) const noexcept;
-  [[nodiscard]] actor_kernel::tell_outcome send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item,
+  [[nodiscard]] actor_kernel::tell_outcome send_or_queue(state& locked, key_target& to, erased_message_ptr& item,
                                                          bytes& encoded, message_queue& finished) const;
 
   // The outcome of an attempt to send, or nullopt if the message has to wait.
   using attempt = std::optional<actor_kernel::tell_outcome>;
-  [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
+  [[nodiscard]] static attempt deliver(state& locked, const key_target& to, erased_message_ptr& item,
                                        local_actors::handoff_stage stay);
   /// Delivers a message to an actor that is being handed off. If the actor has already stopped and left unhandled
   /// messages, appends the message to those instead.
-  [[nodiscard]] static attempt deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
+  [[nodiscard]] static attempt deliver_to_leaving(state& locked, key_target& to, erased_message_ptr& item,
                                                   const bytes& encoded);
   [[nodiscard]] attempt send_to_node(state& locked, const actor_node& node, std::string_view key, erased_message& item,
                                      byte_view encoded) const;
-  [[nodiscard]] attempt try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
+  [[nodiscard]] attempt try_send(state& locked, const key_target& to, erased_message_ptr& item,
                                  byte_view encoded) const;
 
   /// Sends or expires the first message of `queue`. Returns false if it must keep waiting.
@@ -215,16 +216,21 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
                      actor_kernel::tell_outcome outcome, message_queue& finished);
 
   // The next four functions are defined in backlogs.cpp.
-  static void add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded);
+  static void add_to_backlog(state& locked, key_target& to, erased_message_ptr item, bytes encoded);
   void send_backlogs(state& locked, message_queue& finished) const;
   /// Moves each backlog (the messages that an actor left unhandled) to the front of its key's queue, unless the backlog
   /// is still being transferred between nodes.
   void settle_backlogs(state& locked) const;
   /// Appends to `keys` each key in `slots` whose unhandled messages this node has yet to send to the next host.
-  static void list_backlogs(const state& locked, const slot_set& slots, std::vector<kept_key>& keys);
+  static void list_backlogs(const state& locked, const slot_set& slots, std::vector<pinned_key>& keys);
 
-  /// Turns the failed messages in `finished` into dead letters. Call it without the lock.
+  /// Turns the failed messages in `finished` into dead letters, and wakes the senders that wait for room. Call it
+  /// without the lock.
   void reject_refused(const message_queue& finished) const;
+  /// The two sources in the `wait_table`. Senders wait either for queued messages to leave, or for the routes to
+  /// change.
+  [[nodiscard]] std::uint64_t queues_source() const noexcept { return actor_kernel::wait_source(&state_); }
+  [[nodiscard]] std::uint64_t routes_source() const noexcept { return actor_kernel::wait_source(&may_be_local_); }
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;

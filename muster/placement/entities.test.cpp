@@ -1,3 +1,5 @@
+#include "muster/actor/coroutine.hpp"
+#include "muster/placement/ownership.hpp"
 #include "muster/placement/test_hosts.hpp"
 
 namespace muster::placement::testing {
@@ -178,6 +180,35 @@ TEST_F(an_entity, does_not_deadlock_when_moving_encoding_or_destroying_a_message
   EXPECT_EQ(sinks_a.local_count(), 1U);
   EXPECT_EQ(dead_letters_of("A"), 3U);
   hooked_message::hook = nullptr;
+}
+
+TEST_F(an_entity, does_not_lose_its_on_stop_when_the_last_host_takes_longer_than_the_handover_timeout) {
+  using account_message = std::variant<note, stop_notice>;
+  struct account final : actor<account_message> {
+    account(const std::string& key, int* count) : write_time{300 + std::stoi(key) % 150}, stop_count{count} {}
+    void receive(context& self, account_message received) override {
+      if (std::holds_alternative<stop_notice>(received)) co_await self.sleep(write_time);
+    }
+    void on_stop(context&) override { ++*stop_count; }
+    milliseconds write_time;
+    int* stop_count;
+  };
+  constexpr int count = ownership::batch_actors + 4'000;  // two batches, which each end within the timeout
+  int stop_count = 0;
+  start_hosts({"A"});
+  const entities<note> accounts{nodes_.system("A"), nodes_.at("A").handle, "account",
+                                placement_options{.handover_timeout = milliseconds{500}}};
+  accounts.host<account>(&stop_count);
+  nodes_.run(seconds{5});
+  for (int i = 0; i < count; ++i) accounts.tell(std::to_string(i), {});
+  nodes_.run(seconds{1});
+
+  nodes_.leave("A");
+  nodes_.run(milliseconds{600});
+  EXPECT_LT(stop_count, count) << "the stops must outlast the timeout";
+  nodes_.run(seconds{3});
+  EXPECT_EQ(stop_count, count);
+  EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name"), std::vector<std::string>{});
 }
 
 TEST_F(an_entity, refuses_bad_arguments_with_an_error_message) {

@@ -92,7 +92,7 @@ class typed_message final : public erased_message {
 
  private:
   T content_;
-  std::vector<actor_kernel::endpoint_ptr> refs_;  // the refs in `content_`; filled by `write`
+  std::vector<actor_kernel::ref_target_ptr> refs_;  // the refs in `content_`; filled by `write`
 };
 
 /// Passes the content of `item` to `receiver`, an actor with message type M. T is the type that senders may send; M may

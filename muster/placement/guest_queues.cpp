@@ -6,7 +6,7 @@
 
 namespace muster::placement {
 
-bool dispatcher::state::is_throttled(const key_endpoint& to) const {
+bool dispatcher::state::is_throttled(const key_target& to) const {
   return throttles_guests && table.remote_owner(to.slot()) != nullptr && !table.holder_of(to.hashed_key());
 }
 
@@ -41,7 +41,7 @@ std::set<actor_node> dispatcher::release_guests(const std::set<actor_node>& gues
   message_queue finished;
   state_.with([&](state& locked) {
     for (auto& [key, queue] : locked.waiting) {
-      const key_endpoint& to = *queue.front().to;
+      const key_target& to = *queue.front().to;
       const actor_node* owner = locked.is_throttled(to) ? locked.table.remote_owner(to.slot()) : nullptr;
       for (auto next = queue.begin(); next != queue.end();) {
         const auto entry = next++;

@@ -46,7 +46,7 @@ void guest_region::on_stop(context& self) {
   for (const auto& [member, told] : std::map{detaching_}) end_detaching(member, ~slot_set{});
 }
 
-void guest_region::handle(context& self, cluster::lease_news& update) {
+void guest_region::handle(context& self, cluster::lease_update& update) {
   members_ = std::move(update.members);
   if (update.leave_guard) {
     departure_ = {std::move(update.leave_guard),

@@ -17,7 +17,7 @@ struct guest_retry {
   static constexpr bool skips_dead_letter = true;
 };
 
-using guest_region_message = std::variant<cluster::lease_news, cluster::path_answer, proxy_status, guest_retry>;
+using guest_region_message = std::variant<cluster::lease_update, cluster::path_answer, proxy_status, guest_retry>;
 
 /// Takes the place of the `region_actor` on a guest, which takes no part in handoffs. It sends all messages to one
 /// member that has the region, its *proxy*, which routes them as its own. Messages wait while the guest detaches from
@@ -39,7 +39,7 @@ class guest_region final : public actor<guest_region_message> {
     instant deadline;
   };
 
-  void handle(context& self, cluster::lease_news& update);
+  void handle(context& self, cluster::lease_update& update);
   void handle(context& self, const cluster::path_answer& answer);
   void handle(context& self, proxy_status& received);
   void handle(context& self, guest_retry);

@@ -36,7 +36,7 @@ void handoff_policy::handle_idle(actor_kernel::cell& actor) {
 }
 
 handoff_policy::verdict handoff_policy::judge(actor_kernel::cell& actor, const actor_kernel::envelope& item) {
-  const actor_kernel::instance& object = actor.instance();
+  const actor_kernel::actor_object& object = actor.actor_object();
   if (has_stalled_) {
     const bool needs_all =
         object.has_open_promises() && object.has_open_coroutines() && current() != stage::closes && !is_notified_;
@@ -77,11 +77,11 @@ void handoff_policy::watch_promises(actor_kernel::cell& actor) {
     waiting.signal(make_signal(lane::in_order, [](const cell&) {}));
     // In the other stages, no message will come that could fulfil a promise.
     if (current() == stage::moves || current() == stage::hands_over) return;
-    count_lost_coroutines(waiting.instance().fail_stalled_promises({waiting.now(), timeout_}));
+    count_lost_coroutines(waiting.actor_object().fail_stalled_promises({waiting.now(), timeout_}));
   };
   const duration period = std::max(stop_schedule{actor.now(), timeout_}.stall_time, duration{1});
-  actor.instance().set_timer(current() == stage::finishes ? duration{0} : period, period,
-                             make_signal(lane::overtakes, review));
+  actor.actor_object().set_timer(current() == stage::finishes ? duration{0} : period, period,
+                                 make_signal(lane::overtakes, review));
 }
 
 bool handoff_policy::try_notify(actor_kernel::cell& actor) {
@@ -91,10 +91,10 @@ bool handoff_policy::try_notify(actor_kernel::cell& actor) {
   // `local_actors` enforces the deadline only in a handoff. An idle stop has none until a message waits for it.
   const auto give_up = [this](cell& late) {
     if (!is_awaited_) return;
-    count_lost_coroutines(late.instance().coroutines().size());
+    count_lost_coroutines(late.actor_object().coroutines().size());
     late.life().quit();
   };
-  if (is_idle_) actor.instance().set_timer(timeout_, /*period=*/timeout_, make_signal(lane::overtakes, give_up));
+  if (is_idle_) actor.actor_object().set_timer(timeout_, /*period=*/timeout_, make_signal(lane::overtakes, give_up));
   notify_(actor);
   return true;
 }
@@ -103,20 +103,20 @@ void handoff_policy::handle_stopping(actor_kernel::cell& actor) {
   needs_all_ = has_stalled_ = watches_promises_ = is_notified_ = false;
   if (!std::exchange(is_idle_, false)) return;
   // An idle stop ends as if the entity had quit, so a new instance gets the messages that have arrived meanwhile.
-  served_generations_ = actor.instance().generation() + 1;
+  served_generations_ = actor.actor_object().generation() + 1;
   actor.life().quit();
   // Those messages wait for the children too, so these need a deadline.
   using namespace actor_kernel;
   const auto hurry = [](cell& parent) {
-    for (cell* const child : parent.instance().children()) child->life().order_stop(stop_order::without_waiting);
+    for (cell* const child : parent.actor_object().children()) child->life().order_stop(stop_order::without_waiting);
   };
-  if (!actor.instance().children().empty()) {
-    actor.instance().set_timer(timeout_, duration{0}, make_signal(lane::overtakes, hurry));
+  if (!actor.actor_object().children().empty()) {
+    actor.actor_object().set_timer(timeout_, duration{0}, make_signal(lane::overtakes, hurry));
   }
 }
 
 void handoff_policy::handle_begun(actor_kernel::cell& actor) {
-  served_generations_ = actor.instance().generation() + 1;
+  served_generations_ = actor.actor_object().generation() + 1;
   // Give this handler's asks a nesting depth above `depth_min_`, the minimum depth that the actor still serves. That
   // minimum then rises as older coroutines finish. Otherwise a steady stream of messages with a low depth, delivered
   // ahead of the needed asks, would keep the minimum low and block the handoff forever.
@@ -129,9 +129,9 @@ void handoff_policy::handle_progress(actor_kernel::cell& actor) {
   if (!winds_down_ && current() < stage::hands_over) return;
   // Keep serving asks during the handoff only if the actor interleaves requests. Any other actor cannot handle an ask
   // before its current coroutine has ended anyway.
-  const actor_kernel::coroutine_set* const open = actor.instance().used_coroutines();
+  const actor_kernel::coroutine_set* const open = actor.actor_object().used_coroutines();
   depth_min_ = open != nullptr && open->interleaves() ? open->ask_depth_min() : 0;
-  if (depth_min_ != 0 && actor.instance().has_open_promises() && !std::exchange(watches_promises_, true)) {
+  if (depth_min_ != 0 && actor.actor_object().has_open_promises() && !std::exchange(watches_promises_, true)) {
     watch_promises(actor);
   }
 }
@@ -143,7 +143,7 @@ bool handoff_policy::renews(const actor_kernel::cell& actor) const noexcept {
   if (cycle.act != last_act::quit) return winds_down_ && cycle.order == stop_order::none && cycle.act == last_act::none;
   // An entity that has quit gets a new instance only if the old instance has handled a message. Otherwise an entity
   // that quits at its start would be recreated forever.
-  return kind_ == layout::entities && served_generations_ > actor.instance().generation();
+  return kind_ == layout::entities && served_generations_ > actor.actor_object().generation();
 }
 
 void handoff_policy::take_leftover(std::unique_ptr<actor_kernel::envelope>& item) noexcept {

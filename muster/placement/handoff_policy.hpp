@@ -5,7 +5,7 @@
 
 #include "muster/actor/kernel/handoff_hooks.hpp"
 #include "muster/placement/actor_factory.hpp"
-#include "muster/placement/kept_keys.hpp"
+#include "muster/placement/pinned_keys.hpp"
 #include "muster/placement/setup.hpp"
 
 namespace muster::placement {
@@ -44,9 +44,9 @@ class handoff_policy final : public actor_kernel::handoff_hooks {
   /// Records that a message for the key has arrived since `handle_idle`.
   void handle_awaited() noexcept { is_awaited_ = true; }
   /// The minimum nesting depth of the asks that the actor must still serve, because its coroutines may be waiting for
-  /// them. 0 means none; see also `kept_key::all_messages`.
+  /// them. 0 means none; see also `pinned_key::all_messages`.
   [[nodiscard]] std::uint8_t needed_depth() const noexcept {
-    return needs_all_ ? kept_key::all_messages : depth_min_.load();
+    return needs_all_ ? pinned_key::all_messages : depth_min_.load();
   }
   /// When the actor last began to handle a message for its key. Recorded only during a handoff.
   [[nodiscard]] instant last_begun_at() const noexcept { return last_begun_at_.load(std::memory_order_relaxed); }

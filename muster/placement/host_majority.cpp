@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -17,7 +17,7 @@ constexpr int heartbeats_per_lease = 5;
 
 // --- input ---
 
-void host_majority::handle_news(const cluster::lease_news& update, instant now) {
+void host_majority::handle_lease_update(const cluster::lease_update& update, instant now) {
   const cluster::member_snapshot& members = *update.members;
   // A node that has left may join another cluster next, to which the old hosts mean nothing.
   if (members.phase == cluster::phase::ended && members.why_ended.empty()) *this = host_majority{allows_split_brain_};
@@ -46,9 +46,10 @@ void host_majority::handle_news(const cluster::lease_news& update, instant now) 
 
 void host_majority::handle_exit(peer& other, instant now) const {
   // A host that exits after a long silence may have passed its majority to hosts that this node does not know. So
-  // allow a network that has just healed the time to introduce them.
+  // allow a network that has just healed the time to introduce them. A host that this node knows only from a set may
+  // have been silent for any time.
   const instant last_contact = agreed().hosts.contains(self_) ? other.answered_at : std::min(other.lost_at, now);
-  const bool was_silent = last_contact + lease_time() <= now;
+  const bool was_silent = other.sent_at == instant::min() || last_contact + lease_time() <= now;
   other.gone_at = std::min(other.gone_at, was_silent ? now + 2 * lease_time() : now);
 }
 
@@ -103,7 +104,7 @@ void host_majority::advance(instant now) {
   if (!own_.is_candidate) lease_expiry_ = now;
 }
 
-actor_node host_majority::rejoined_as(const actor_node& host) const {
+const actor_node& host_majority::rejoined_as(const actor_node& host) const {
   if (host.name == self_.name && own_.first_incarnation <= host.incarnation) return self_;
   for (auto later = peers_.upper_bound(host); later != peers_.end() && later->first.name == host.name; ++later) {
     if (later->second.ballot.first_incarnation <= host.incarnation) return later->first;
@@ -112,31 +113,30 @@ actor_node host_majority::rejoined_as(const actor_node& host) const {
 }
 
 void host_majority::review_peers(instant now) {
-  std::set<actor_node> listed;
-  for (host_set& set : own_.sets) {
-    std::set<actor_node> hosts;
-    for (const actor_node& host : set.hosts) hosts.insert(rejoined_as(host));
-    if (std::exchange(set.hosts, hosts) != hosts) changed_at_ = now;
-    listed.merge(hosts);
-  }
   std::set<actor_node> gone;
-  for (const actor_node& host : listed) {
-    if (host == self_ && !peers_.contains(host)) continue;
-    if (peers_.try_emplace(host, peer{.lost_at = now}).first->second.gone_at <= now) gone.insert(host);
+  for (host_set& set : own_.sets) {
+    const auto current = [&](const actor_node& host) -> const actor_node& { return rejoined_as(host); };
+    if (!std::ranges::equal(set.hosts, set.hosts, {}, current)) {
+      set.hosts = std::set{std::from_range, set.hosts | std::views::transform(current)};
+      changed_at_ = now;
+    }
+    for (const actor_node& host : set.hosts) {
+      if (host == self_ && !peers_.contains(host)) continue;
+      const auto [known, is_new] = peers_.try_emplace(host);
+      if (is_new) known->second.lost_at = now;
+      if (known->second.gone_at <= now) gone.insert(host);
+    }
   }
   if (std::exchange(own_.gone, gone) != gone) changed_at_ = now;
   // Remember an exit for a while, because a peer may still send a set that lists the node.
   std::erase_if(peers_, [&](const auto& entry) {
     const auto& [node, other] = entry;
-    return !listed.contains(node) && !other.is_member && other.lost_at < now - 2 * lease_time();
+    return !other.is_member && other.lost_at < now - 2 * lease_time() && !is_listed(node);
   });
 }
 
-std::set<actor_node> host_majority::voters() const {
-  std::set<actor_node> nodes;
-  for (const host_set& set : own_.sets) nodes.insert_range(set.hosts);
-  std::erase_if(nodes, [&](const actor_node& host) { return own_.gone.contains(host); });
-  return nodes;
+bool host_majority::is_listed(const actor_node& node) const {
+  return std::ranges::any_of(own_.sets, [&](const host_set& set) { return set.hosts.contains(node); });
 }
 
 instant host_majority::majority_until(const std::function<instant(const peer&)>& vote_end) const {
@@ -144,13 +144,13 @@ instant host_majority::majority_until(const std::function<instant(const peer&)>&
   const auto age = [](const actor_node& host) { return std::tie(host.incarnation, host.name); };
   instant end = instant_never;
   for (const host_set& set : own_.sets) {
-    std::vector<actor_node> hosts;
-    std::ranges::set_difference(set.hosts, own_.gone, std::back_inserter(hosts));
-    if (hosts.empty()) continue;
+    auto hosts = set.hosts | std::views::filter([&](const actor_node& host) { return !own_.gone.contains(host); });
+    std::vector ends{std::from_range, hosts | std::views::transform(end_of)};
+    if (ends.empty()) continue;
     // A second vote for the oldest host breaks a tie. The majority then lasts as long as the median vote.
-    if (hosts.size() % 2 == 0) hosts.push_back(std::ranges::min(hosts, {}, age));
-    std::ranges::sort(hosts, {}, end_of);
-    end = std::min(end, end_of(hosts[hosts.size() / 2]));
+    if (ends.size() % 2 == 0) ends.push_back(end_of(*std::ranges::min_element(hosts, {}, age)));
+    std::ranges::sort(ends);
+    end = std::min(end, ends[ends.size() / 2]);
   }
   return end;
 }
@@ -161,14 +161,13 @@ std::set<actor_node> host_majority::wanted_hosts(instant now) const {
   };
   const auto counts_until = [&](const peer& other) { return is_wanted(other) ? instant_never : now; };
   if (majority_until(counts_until) <= now) return {};
-  const std::set<actor_node> current = voters();
   std::set<actor_node> wanted{self_};
   for (const auto& [node, other] : peers_) {
     if (is_wanted(other)) {
       // A proposal makes this node's lease depend on the votes of its hosts, so these votes must be recent.
       if (other.answered_at + lease_time() / 2 <= now) return {};
       wanted.insert(node);
-    } else if (current.contains(node)) {
+    } else if (is_voter(node)) {
       // Wait until the votes for this host have expired, even if its clock is 10% slower.
       const duration longest = std::max(own_.lease_time, other.ballot.lease_time);
       if (std::max(other.lost_at, changed_at_) > now - longest - longest / 10) return {};
@@ -224,18 +223,18 @@ bool host_majority::awaits_new_hosts(instant now) const {
 
 std::vector<std::string> host_majority::lost_names() const {
   std::vector<std::string> names;
-  for (const actor_node& host : voters()) {
-    if (host != self_ && peers_.at(host).lost_at != instant_never) names.push_back(host.name);
+  for (const auto& [node, other] : peers_) {
+    if (other.lost_at != instant_never && node != self_ && is_voter(node)) names.push_back(node.name);
   }
   return names;
 }
 
 std::set<actor_node> host_majority::excluded() const {
-  const std::set<actor_node> current = voters();
+  const auto has_voter = [&](const host_set& set) { return !std::ranges::includes(own_.gone, set.hosts); };
+  if (std::ranges::none_of(own_.sets, has_voter)) return {};
   std::set<actor_node> nodes;
   for (const auto& [node, other] : peers_) {
-    const bool is_outside = !current.empty() && !current.contains(node);
-    if (is_outside && other.lost_at != instant_never && other.ballot.is_candidate) nodes.insert(node);
+    if (other.lost_at != instant_never && other.ballot.is_candidate && !is_voter(node)) nodes.insert(node);
   }
   return nodes;
 }

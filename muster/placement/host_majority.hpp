@@ -25,7 +25,7 @@ class host_majority {
  public:
   explicit host_majority(bool allows_split_brain) noexcept : allows_split_brain_{allows_split_brain} {}
 
-  void handle_news(const cluster::lease_news& update, instant now);
+  void handle_lease_update(const cluster::lease_update& update, instant now);
   void handle_status(const status& received, instant now);
   /// Makes this node a candidate for the agreed hosts. Call it once all peers have answered, so that this node knows
   /// the agreed hosts if there are any. The node remains a candidate for as long as it has the cluster node's lease.
@@ -68,8 +68,9 @@ class host_majority {
   [[nodiscard]] const host_set& agreed() const noexcept { return own_.sets.front(); }
   [[nodiscard]] duration lease_time() const noexcept { return own_.lease_time; }
   [[nodiscard]] bool applies_rule() const noexcept { return lease_time() != duration{0}; }
-  /// The hosts of the agreed set and of this node's proposals, except those that are gone.
-  [[nodiscard]] std::set<actor_node> voters() const;
+  /// True if the node is in the agreed set, or in one of this node's proposals.
+  [[nodiscard]] bool is_listed(const actor_node& node) const;
+  [[nodiscard]] bool is_voter(const actor_node& node) const { return is_listed(node) && !own_.gone.contains(node); }
   [[nodiscard]] std::vector<std::string> lost_names() const;
   /// Until when this node has a majority in the agreed set and in each of its proposals, if each peer's vote lasts
   /// until `vote_end`.
@@ -80,7 +81,8 @@ class host_majority {
   [[nodiscard]] std::set<actor_node> wanted_hosts(instant now) const;
   void propose(instant now);
   /// The latest known incarnation of the process that was `host`.
-  [[nodiscard]] actor_node rejoined_as(const actor_node& host) const;
+  [[nodiscard]] const actor_node& rejoined_as(const actor_node& host) const;
+  const actor_node& rejoined_as(actor_node&&) const = delete;  // the result may refer to the argument
   /// Adds the hosts that this node knows only from a set, and forgets the nodes that no longer matter.
   void review_peers(instant now);
 

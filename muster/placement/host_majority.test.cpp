@@ -1,3 +1,5 @@
+#include "muster/placement/host_majority.hpp"
+
 #include <gmock/gmock.h>
 
 #include "muster/placement/test_hosts.hpp"
@@ -238,6 +240,37 @@ TEST_F(a_majority_of_hosts, merges_with_a_cluster_that_was_formed_separately) {
   EXPECT_EQ(singleton_history_.starts, 2U);
   nodes_.split({"A"});
   EXPECT_EQ(running_after(seconds{20}), names{"B"});
+}
+
+TEST(a_new_host, does_not_give_the_minority_a_majority_when_a_host_that_it_has_never_met_rejoins) {
+  const actor_node old_a{"A", node_incarnation{1}};
+  const actor_node b{"B", node_incarnation{2}};
+  const actor_node self{"C", node_incarnation{3}};
+  const actor_node new_a{"A", node_incarnation{4}};
+  host_majority majority{/*allows_split_brain=*/false};
+  const auto report_members = [&](const std::vector<actor_node>& nodes) {
+    cluster::member_snapshot snapshot;
+    snapshot.self = self;
+    for (const actor_node& node : nodes) snapshot.members.emplace_back().node = node;
+    cluster::lease_update update;
+    update.members = std::make_shared<const cluster::member_snapshot>(snapshot);
+    update.host_lease_time = seconds{5};
+    majority.handle_lease_update(update, instant{});
+  };
+  const auto gone_after = [&](duration time) {
+    majority.advance(instant{} + time);
+    return majority.ballot().value_or(host_ballot{}).gone;
+  };
+  report_members({b, self});
+  status of_b{.from = b};
+  of_b.announced.ballot = host_ballot{.sets = {host_set{.number = 2, .hosts = {old_a, b}}}};
+  majority.handle_status(of_b, instant{});
+  majority.advance(instant{});
+
+  // Behind the partition, A may have passed its majority to hosts that neither B nor C knows yet.
+  report_members({new_a, b, self});
+  EXPECT_EQ(gone_after(seconds{9}), std::set<actor_node>{});
+  EXPECT_EQ(gone_after(seconds{10}), std::set{old_a});
 }
 
 }  // namespace

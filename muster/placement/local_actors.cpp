@@ -31,7 +31,7 @@ bool local_actors::is_too_late_to_start(const actor_kernel::envelope& item) cons
   return history_->judges_all(now) && history_->refuses(*item.request, /*type=*/nullptr, executor, now);
 }
 
-std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoint& to, actor_kernel::envelope& item,
+std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_target& to, actor_kernel::envelope& item,
                                                                 handoff_stage stay) {
   if (!has_lease()) return std::nullopt;
   auto& actors = by_slot_[to.slot()];
@@ -60,7 +60,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   return outcome == actor_kernel::tell_outcome::stopped ? std::nullopt : std::optional{outcome};
 }
 
-actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key, handoff_stage stay) {
+actor_kernel::ref_target_ptr local_actors::start(std::size_t slot, std::string_view key, handoff_stage stay) {
   if (by_slot_[slot].contains(key)) return nullptr;
   auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel->share()}, setup_.options.actors, /*actor_type=*/{},
                                           /*can_restart=*/true);
@@ -87,7 +87,7 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   return new_cell;
 }
 
-actor_kernel::endpoint_ptr local_actors::find(const key_endpoint& to) const {
+actor_kernel::ref_target_ptr local_actors::find(const key_target& to) const {
   const auto found = by_slot_[to.slot()].find(to.key());
   return found == by_slot_[to.slot()].end() ? nullptr : found->second.actor;
 }
@@ -150,7 +150,7 @@ void local_actors::advance_leaving(std::size_t slot) {
   }
 }
 
-void local_actors::list_leaving(std::size_t slot, std::vector<kept_key>& keys) {
+void local_actors::list_leaving(std::size_t slot, std::vector<pinned_key>& keys) {
   advance_leaving(slot);
   const bool may_serve = has_time(slot);
   for (const auto& [key, actor_entry] : by_slot_[slot]) {
@@ -162,7 +162,9 @@ void local_actors::list_leaving(std::size_t slot, std::vector<kept_key>& keys) {
 
 void local_actors::stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const {
   for (const auto& [key, actor_entry] : by_slot_[slot]) {
-    if (actor_entry.actor->instance().used_coroutines() != nullptr) actor_entry.actor->life().stop_when_stalled(times);
+    if (actor_entry.actor->actor_object().used_coroutines() != nullptr) {
+      actor_entry.actor->life().stop_when_stalled(times);
+    }
   }
 }
 

@@ -12,7 +12,7 @@
 #include "muster/actor/kernel/lease.hpp"
 #include "muster/placement/actor_factory.hpp"
 #include "muster/placement/handoff_policy.hpp"
-#include "muster/placement/kept_keys.hpp"
+#include "muster/placement/pinned_keys.hpp"
 #include "muster/placement/setup.hpp"
 
 namespace muster::placement {
@@ -43,25 +43,25 @@ class local_actors {
   /// singleton that is being handed off (`handoff_stage::leaves`). The actor owns `item` if the outcome is `accepted`.
   /// Returns nullopt if the caller should keep the message and try again later: there is no valid lease, the singleton
   /// has not started, or the key's actor is stopping.
-  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, actor_kernel::envelope& item,
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_target& to, actor_kernel::envelope& item,
                                                                   handoff_stage stay);
   /// Starts an actor for the key. Returns the new actor, or null if the key already has an actor or no actor can start
   /// now.
-  [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key,
-                                                 handoff_stage stay = handoff_stage::stays);
+  [[nodiscard]] actor_kernel::ref_target_ptr start(std::size_t slot, std::string_view key,
+                                                   handoff_stage stay = handoff_stage::stays);
   struct remains {
     bool has_failed_to_start{false};
     std::vector<leftover> leftovers{};
   };
   [[nodiscard]] remains handle_ended(const actor_ended& notice);
   /// The actor for `to.key()`, or null.
-  [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
+  [[nodiscard]] actor_kernel::ref_target_ptr find(const key_target& to) const;
 
   /// Asks the slot's actors to finish their work and stop. Returns true if all have already ended. Until then, call
   /// this function or `list_leaving` repeatedly. Both move each actor to the stage of its handoff (`handoff_policy`)
   /// that is due, and stop waiting for its coroutines after `handover_timeout`.
   [[nodiscard]] bool stop_all(std::size_t slot);
-  void list_leaving(std::size_t slot, std::vector<kept_key>& keys);
+  void list_leaving(std::size_t slot, std::vector<pinned_key>& keys);
   /// Makes the slot's actors stop if, after `times.stall_deadline`, all their coroutines have stalled. See
   /// `life_driver::stop_when_stalled`.
   void stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const;

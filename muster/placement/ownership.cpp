@@ -56,10 +56,16 @@ void ownership::handle_status(const status& received) {
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
-  sender.kept_slots = slots_of(received.announced.kept);
+  sender.pinned_slots = slots_of(received.announced.pinned);
   // Also send this node's status if the sender does not know it (`confirmed` is 0). Either the sender has just started,
   // or it dropped this node from its peers for a while and forgot the status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
+}
+
+bool ownership::is_repetition(const status& received) const {
+  const auto found = peers_.find(received.from);
+  return found != peers_.end() && found->second.version == received.version && !received.wants_answer &&
+         found->second.confirmed == version_ && received.confirmed == version_;
 }
 
 void ownership::handle_absent(const actor_node& node) {
@@ -67,11 +73,11 @@ void ownership::handle_absent(const actor_node& node) {
   if (found != peers_.end() && found->second.version == 0) found->second.is_absent = true;
 }
 
-void ownership::handle_kept(kept_keys keys) {
+void ownership::handle_pinned(pinned_keys keys) {
   const slot_set slots = slots_of(keys);
-  if (keys != kept_ || (stopping_ & slots).any()) kept_version_ = version_ + 1;
-  kept_ = std::move(keys);
-  kept_slots_ = slots;
+  if (keys != pinned_ || (stopping_ & slots).any()) pinned_version_ = version_ + 1;
+  pinned_ = std::move(keys);
+  pinned_slots_ = slots;
   stopping_ &= ~slots;
 }
 
@@ -145,13 +151,23 @@ slot_set ownership::abandoned_slots() const {
 }
 
 void ownership::claim_slots(const slot_set& desired, const slot_set& contested) {
-  const slot_set to_claim = desired & ~(open_ | closing_ | stopping_ | (kept_slots_ & ~yielded_));
+  const slot_set to_claim = desired & ~(open_ | closing_ | stopping_ | (pinned_slots_ & ~yielded_));
   if ((to_claim & ~claiming_).any()) claim_version_ = version_ + 1;
   claiming_ = to_claim;
   if (permit_ == permit::open && is_confirmed_by_all(claim_version_)) {
     open_ |= claiming_ & ~contested;
     claiming_ &= contested;
   }
+}
+
+slot_set ownership::next_batch(slot_set slots) const {
+  if (actor_count_ <= batch_actors) return slots;
+  const slot_set moving = closing_ | stopping_ | pinned_slots_;
+  if ((batch_ & moving).any()) return {};
+  // Keys are hashed, so all slots have about the same number of actors.
+  const std::size_t count_max = 1 + (open_ | moving).count() * batch_actors / actor_count_;
+  for (std::size_t slot = 0; slots.count() > count_max; ++slot) slots.reset(slot);
+  return slots;
 }
 
 void ownership::close_slots(const slot_set& desired, const slot_set& contested) {
@@ -170,9 +186,13 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
   }
   // Do not close a slot while one of its actors is still finishing its work on an earlier host. The messages that wait
   // for that actor must be delivered before the slot moves again.
-  to_close &= ~kept_slots_;
-  for (const auto& [node, other] : peers_) to_close &= ~other.kept_slots;
-  if (to_close.any()) close_version_ = version_ + 1;
+  to_close &= ~pinned_slots_;
+  for (const auto& [node, other] : peers_) to_close &= ~other.pinned_slots;
+  to_close = next_batch(to_close);
+  if (to_close.any()) {
+    close_version_ = version_ + 1;
+    batch_ = to_close;
+  }
   open_ &= ~to_close;
   closing_ |= to_close;
   // A peer confirms that these slots are closing only after it has sent its last message to their actors. So when all
@@ -186,7 +206,7 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
 void ownership::advance_slots() {
   // Release a slot only after the peers have confirmed which of its actors remain here. Otherwise a peer could send one
   // actor's messages first to the next owner and then to this node, which could reorder them.
-  yielded_ = kept_slots_ & ~stopping_ & (may_change_kept() ? kept_slots_ : yielded_);
+  yielded_ = pinned_slots_ & ~stopping_ & (may_change_pinned() ? pinned_slots_ : yielded_);
   const slot_set desired = is_host() ? share_ : slot_set{};
   slot_set contested;
   for (const auto& [node, other] : peers_) contested |= other.contested();
@@ -196,9 +216,9 @@ void ownership::advance_slots() {
 
 void ownership::announce() {
   const slot_set wholly_claimed = claiming_ | open_ | closing_ | stopping_;
-  announcement current{is_host(), members_hash_, wholly_claimed | kept_slots_,     open_,  yielded_ & ~wholly_claimed,
-                       kept_,     needs_actors_, /*takes_backlogs=*/was_admitted_, ballot_};
-  if (current == announced_ && std::max({claim_version_, close_version_, kept_version_}) <= version_) return;
+  announcement current{is_host(), members_hash_, wholly_claimed | pinned_slots_,   open_,  yielded_ & ~wholly_claimed,
+                       pinned_,   needs_actors_, /*takes_backlogs=*/was_admitted_, ballot_};
+  if (current == announced_ && std::max({claim_version_, close_version_, pinned_version_}) <= version_) return;
   announced_ = std::move(current);
   (void)renew_status();
 }
@@ -231,13 +251,13 @@ std::vector<std::string> ownership::awaited_peers() const {
   return names;
 }
 
-kept_keys ownership::kept_for_routing(const peer& holder) const {
+pinned_keys ownership::pinned_for_routing(const peer& holder) const {
   // For the keys in `early_slots`, keep routing through the slot's new owner, although their actors are still finishing
   // on the old host. This node may already have used that route, and changing it could reorder messages. The new owner
   // forwards the messages that those actors need.
   const slot_set through_owner = holder.early_slots & ~(open_ | closing_);
-  kept_keys keys = holder.announced.kept;
-  std::erase_if(keys, [&](const kept_key& key) { return through_owner[slot_of(key.hash)]; });
+  pinned_keys keys = holder.announced.pinned;
+  std::erase_if(keys, [&](const pinned_key& key) { return through_owner[slot_of(key.hash)]; });
   return keys;
 }
 
@@ -252,7 +272,7 @@ ownership::effects ownership::poll_effects() {
                                 return peers_.at(host).announced.takes_backlogs;
                               });
   for (auto& [node, other] : peers_) {
-    if (!other.announced.kept.empty()) out.current.kept.emplace_back(node, kept_for_routing(other));
+    if (!other.announced.pinned.empty()) out.current.pinned.emplace_back(node, pinned_for_routing(other));
     if (!other.is_reachable) continue;
     if (other.announced.open.any()) out.current.remote.emplace_back(node, other.announced.open);
     if (std::exchange(other.needs_status, false)) {

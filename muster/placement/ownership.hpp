@@ -25,10 +25,10 @@ namespace muster::placement {
 /// leaves opens a closing slot again if its peers need the actors.
 ///
 /// The *peers* are the other members of the cluster, except the *silenced* ones: unreachable members that are assumed
-/// to have stopped their actors (`cluster::lease_news::silenced`). A *host* is a node that takes a share of the slots.
-/// Each node sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version number.
-/// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself,
-/// except for keys that it keeps.
+/// to have stopped their actors (`cluster::lease_update::silenced`). A *host* is a node that takes a share of the
+/// slots. Each node sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version
+/// number. Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot
+/// itself, except for keys that it keeps.
 class ownership {
  public:
   /// Whether this node wants to be a host.
@@ -44,6 +44,9 @@ class ownership {
     keep,  ///< be a host and keep its open slots, but open no others, because a lost host may still own them
     open,
   };
+
+  /// A node with more actors than this closes its slots in *batches* of about that many actors, one after the other.
+  static constexpr std::size_t batch_actors = 16'384;
 
   /// `kind` says whether the region manages a singleton or entities.
   explicit ownership(layout kind) noexcept : kind_{kind} {}
@@ -72,14 +75,20 @@ class ownership {
   /// Sets whether this leaving node claims all unclaimed slots when no host is left.
   void set_stands_in(bool stands_in) noexcept { stands_in_ = stands_in; }
   void set_needs_actors(bool needs_actors) noexcept { needs_actors_ = needs_actors; }
+  /// Sets the number of actors on this node, which determines the slots in a batch. With 0, all slots close at once.
+  void set_actor_count(std::size_t count) noexcept { actor_count_ = count; }
+  /// Lets the next batch of slots close, although actors of the last one may still be running.
+  void allow_next_batch() noexcept { batch_.reset(); }
   void handle_status(const status& received);
+  /// True if `received` repeats what this node knows, and needs no answer.
+  [[nodiscard]] bool is_repetition(const status& received) const;
   /// Records that the member `node` does not use this singleton or kind of entities, and therefore claims no slots.
   void handle_absent(const actor_node& node);
   /// Call it when all actors of these stopping slots have ended. The slots become free.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
   /// Records the keys whose actors are still finishing their work here; all other actors of their slots have stopped.
-  /// Call it only if `may_change_kept` is true.
-  void handle_kept(kept_keys keys);
+  /// Call it only if `may_change_pinned` is true.
+  void handle_pinned(pinned_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
   /// Makes the next `poll_effects` send this node's `status` to the candidates for the agreed hosts.
@@ -100,10 +109,10 @@ class ownership {
   [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   /// True if all reachable peers have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
-  /// True if all reachable peers have confirmed the list of kept keys (those whose actors are still finishing here).
+  /// True if all reachable peers have confirmed the list of pinned keys (those whose actors are still finishing here).
   /// The list may then change again, because all messages that the peers routed by an earlier list have arrived.
-  [[nodiscard]] bool may_change_kept() const { return is_confirmed_by_reachable(kept_version_); }
-  [[nodiscard]] bool has_lingering_actors() const noexcept { return stopping_.any() || !kept_.empty(); }
+  [[nodiscard]] bool may_change_pinned() const { return is_confirmed_by_reachable(pinned_version_); }
+  [[nodiscard]] bool has_lingering_actors() const noexcept { return stopping_.any() || !pinned_.empty(); }
   [[nodiscard]] bool has_local_slots() const noexcept { return (open_ | closing_).any(); }
   [[nodiscard]] bool has_claiming_peers() const;
   /// True if a reachable peer is leaving and has unfinished work that may still send to this singleton or these
@@ -126,7 +135,7 @@ class ownership {
     std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
     std::uint64_t confirmed{0};  ///< the latest version of this node's status that the peer has confirmed
     announcement announced{};
-    slot_set kept_slots{};  ///< the slots in which some actors are still finishing their work on the peer
+    slot_set pinned_slots{};  ///< the slots in which some actors are still finishing their work on the peer
     /// The slots that the peer had already released, except for some unfinished actors, when this node first heard from
     /// it. They are tracked because this node may already have sent those actors' messages to the slots' next owner.
     slot_set early_slots{};
@@ -141,8 +150,10 @@ class ownership {
   [[nodiscard]] bool are_all_reachable() const;
   [[nodiscard]] bool has_enough_members() const noexcept;
   [[nodiscard]] bool is_host() const;
-  [[nodiscard]] kept_keys kept_for_routing(const peer& holder) const;
+  [[nodiscard]] pinned_keys pinned_for_routing(const peer& holder) const;
   [[nodiscard]] slot_set abandoned_slots() const;
+  /// The part of `slots` that may close now.
+  [[nodiscard]] slot_set next_batch(slot_set slots) const;
   void try_admit();
   void update_share();
   void claim_slots(const slot_set& desired, const slot_set& contested);
@@ -178,13 +189,15 @@ class ownership {
   slot_set open_;
   slot_set closing_;
   slot_set stopping_;
-  kept_keys kept_;
-  slot_set kept_slots_;
-  // The slots of `kept_slots_` that another node may take, because all reachable peers know which actors remain here.
+  slot_set batch_;  // the slots that closed last
+  std::size_t actor_count_{0};
+  pinned_keys pinned_;
+  slot_set pinned_slots_;
+  // The slots of `pinned_slots_` that another node may take, because all reachable peers know which actors remain here.
   slot_set yielded_;
-  std::uint64_t claim_version_{0};  // the version of the status that announced the latest addition to `claiming_`
-  std::uint64_t close_version_{0};  // the version of the status that announced the latest addition to `closing_`
-  std::uint64_t kept_version_{0};   // the version of the status that announced the latest change to `kept_`
+  std::uint64_t claim_version_{0};   // the version of the status that announced the latest addition to `claiming_`
+  std::uint64_t close_version_{0};   // the version of the status that announced the latest addition to `closing_`
+  std::uint64_t pinned_version_{0};  // the version of the status that announced the latest change to `pinned_`
 
   announcement announced_;
   std::uint64_t version_{1};  // the version of this node's status

@@ -48,7 +48,7 @@ TEST(a_status, has_the_golden_bytes) {
   EXPECT_EQ(message::testing::decode_message<status>(content), sample);
 }
 
-TEST(a_status, with_kept_keys_has_the_golden_bytes) {
+TEST(a_status, with_pinned_keys_has_the_golden_bytes) {
   const status sample{five_nodes[0],
                       /*version=*/2,
                       /*confirmed=*/3,
@@ -57,7 +57,7 @@ TEST(a_status, with_kept_keys_has_the_golden_bytes) {
                        .members_hash = 4,
                        .claimed = slot_set{4},
                        .yielded = slot_set{4},
-                       .kept = {{2, 0}, {1026, 3}},
+                       .pinned = {{2, 0}, {1026, 3}},
                        .needs_actors = true}};
   const bytes content = tests::golden("placement-2").at("status");
   EXPECT_EQ(tests::as_hex(message::testing::encode_message(sample)), tests::as_hex(content));
@@ -130,27 +130,41 @@ TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
   EXPECT_TRUE(claim_succeeds());
 }
 
-TEST_F(a_claim, stays_for_a_kept_key_and_is_yielded_only_when_the_peers_know_that_key) {
+TEST_F(a_claim, needs_no_review_for_a_heartbeat_without_news) {
+  ASSERT_TRUE(claim_succeeds());
+  const std::uint64_t version = a_.renew_status();
+  status heartbeat{.from = five_nodes[1], .version = 100, .confirmed = version};
+  EXPECT_FALSE(a_.is_repetition(heartbeat));
+  a_.handle_status(heartbeat);
+  EXPECT_TRUE(a_.is_repetition(heartbeat));
+  heartbeat.wants_answer = true;
+  EXPECT_FALSE(a_.is_repetition(heartbeat));
+  heartbeat.wants_answer = false;
+  heartbeat.confirmed = a_.renew_status();
+  EXPECT_FALSE(a_.is_repetition(heartbeat)) << "it is the first to confirm this version";
+}
+
+TEST_F(a_claim, stays_for_a_pinned_key_and_is_yielded_only_when_the_peers_know_that_key) {
   ASSERT_TRUE(claim_succeeds());
   a_.set_offer(ownership::offer::none);
   ASSERT_FALSE(claim_succeeds());
-  a_.handle_kept({{.hash = 0}});
+  a_.handle_pinned({{.hash = 0}});
   const auto announced = [this] {
     a_.handle_status({five_nodes[1], /*version=*/100, /*confirmed=*/0, /*wants_answer=*/true});
     return a_.poll_effects().statuses.at(0).second.announced;
   };
   EXPECT_TRUE(announced().claimed[0] && !announced().yielded[0]);
-  EXPECT_FALSE(a_.may_change_kept());
+  EXPECT_FALSE(a_.may_change_pinned());
   a_.handle_status({five_nodes[1], /*version=*/100, /*confirmed=*/1000});
   (void)a_.poll_effects();
   EXPECT_TRUE(announced().claimed[0] && announced().yielded[0]);
 }
 
-TEST_F(a_claim, of_kept_keys_is_left_to_the_slots_owner_by_a_node_that_hears_of_it_late) {
-  const announcement keeping{.claimed = slot_set{1}, .kept = {{0, /*needed_depth=*/1}}};
+TEST_F(a_claim, of_pinned_keys_is_left_to_the_slots_owner_by_a_node_that_hears_of_it_late) {
+  const announcement keeping{.claimed = slot_set{1}, .pinned = {{0, /*needed_depth=*/1}}};
   announcement yielding = keeping;
   yielding.yielded = keeping.claimed;
-  const auto routed_keys = [](ownership& core) { return core.poll_effects().current.kept.at(0).second.size(); };
+  const auto routed_keys = [](ownership& core) { return core.poll_effects().current.pinned.at(0).second.size(); };
   b_.handle_status({.from = five_nodes[0], .version = 1, .announced = keeping});
   b_.handle_status({.from = five_nodes[0], .version = 2, .announced = yielding});
   EXPECT_EQ(routed_keys(b_), 1U);
@@ -171,6 +185,45 @@ TEST_F(a_claim, under_a_new_lease_needs_confirmation_even_from_a_member_that_did
   a_.handle_stopped(a_.poll_effects().stopping);
   EXPECT_FALSE(a_.poll_effects().current.local.any());
   EXPECT_TRUE(claim_succeeds());
+}
+
+/// Node A has all slots, with eight batches of entities, and gives them up.
+class a_large_handoff : public ::testing::Test {
+ protected:
+  a_large_handoff() {
+    cluster::member_snapshot snapshot;
+    snapshot.self = snapshot.members.emplace_back().node = five_nodes[0];
+    core_.handle_members(snapshot, /*silenced=*/{});
+    core_.handle_lease(/*has_new_lease=*/true);
+    core_.set_offer(ownership::offer::always);
+    EXPECT_TRUE(core_.poll_effects().current.local.all());
+    core_.set_actor_count(8 * ownership::batch_actors);
+    core_.set_offer(ownership::offer::none);
+  }
+  std::size_t stopping_count() { return core_.poll_effects().stopping.count(); }
+
+  static constexpr std::size_t batch_slots = slots_max / 8 + 1;
+  ownership core_{layout::entities};
+};
+
+TEST_F(a_large_handoff, does_not_make_the_asks_to_all_entities_wait_at_once) {
+  std::size_t batch_count = 0;
+  for (; core_.has_local_slots() && batch_count < slots_max; ++batch_count) {
+    EXPECT_LE(stopping_count(), batch_slots);
+    const ownership::effects effects = core_.poll_effects();
+    EXPECT_LE(effects.stopping.count(), batch_slots) << "the next batch waits for this one";
+    core_.handle_stopped(effects.stopping);
+    core_.set_actor_count(effects.current.local.count() * 8 * ownership::batch_actors / slots_max);
+  }
+  EXPECT_EQ(batch_count, 8U);
+}
+
+TEST_F(a_large_handoff, is_not_held_up_by_slow_entities_or_when_it_must_hurry) {
+  EXPECT_EQ(stopping_count(), batch_slots);
+  core_.allow_next_batch();
+  EXPECT_EQ(stopping_count(), 2 * batch_slots);
+  core_.set_actor_count(0);
+  EXPECT_EQ(stopping_count(), slots_max);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ void proxy::handle_request(const proxy_request& request) {
   current = request.detaches ? std::max(current, stage::detaching) : stage::attaching;
 }
 
-void proxy::handle_news(const cluster::lease_news& update) {
+void proxy::handle_lease_update(const cluster::lease_update& update) {
   status_.from = update.members->self;
   status_.reachable = update.members->reachable_nodes();
   status_.dead = update.dead;
@@ -44,9 +44,9 @@ std::vector<std::pair<actor_node, proxy_status>> proxy::poll_effects(const owner
     state.lossy |= lossy;
     const bool is_detached = state.current == stage::confirming && core.is_confirmed_by_reachable(state.version);
     if (is_detached || has_changed || state.current == stage::attaching) {
-      proxy_status& news = out.emplace_back(guest, status_).second;
-      news.is_detached = is_detached;
-      news.lossy = state.lossy;
+      proxy_status& guest_status = out.emplace_back(guest, status_).second;
+      guest_status.is_detached = is_detached;
+      guest_status.lossy = state.lossy;
     }
     state.current = std::max(state.current, stage::attached);
     next = is_detached ? guests_.erase(next) : std::next(next);

@@ -23,7 +23,7 @@ class proxy {
  public:
   void handle_request(const proxy_request& request);
   void handle_guest_gone(const actor_node& guest) { guests_.erase(guest); }
-  void handle_news(const cluster::lease_news& update);
+  void handle_lease_update(const cluster::lease_update& update);
   void set_outage(std::string cause) noexcept { status_.outage = std::move(cause); }
   void handle_lost_tell(std::size_t slot) { newly_lossy_.set(slot); }
 

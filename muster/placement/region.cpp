@@ -17,7 +17,7 @@ void throw_if_failed(const result<T>& outcome) {
 }  // namespace
 
 region::region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind,
-               std::string_view name, placement_options options, key_endpoint::accepted_types types)
+               std::string_view name, placement_options options, key_target::accepted_types types)
     : was_host_called_{std::make_shared<std::atomic<bool>>(false)} {
   const bool is_singleton = kind == layout::singleton;
   throw_if_failed(
@@ -40,7 +40,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
       region_setup{system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types,
                    &instruments.metrics.of(work, name), &instruments.asks.of(work, name)});
   const spawn_options as_brief{.name = actor_name, .is_brief = true};
-  actor_ref<cluster::lease_news> new_actor;
+  actor_ref<cluster::lease_update> new_actor;
   if (cluster_node->is_guest()) {
     new_actor = system.spawn_system<guest_region>(as_brief, dispatcher_);
   } else {
@@ -68,7 +68,7 @@ void region::host(host_request request) const {
   throw_if_failed(actor_.try_tell(std::move(request)));
 }
 
-actor_kernel::endpoint_ptr region::endpoint_of(std::string_view key) const {
+actor_kernel::ref_target_ptr region::target_of(std::string_view key) const {
   if (auto target = dispatcher_->find(key)) return target;
   throw refused{{errc::invalid_argument, fmt::format("an entity key of '{}' has {} bytes; it must have 1 to {}",
                                                      dispatcher_->setup().name, key.size(), key_bytes_max)}};

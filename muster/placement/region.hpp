@@ -31,23 +31,23 @@ class region {
  public:
   /// `kind` is `layout::singleton` or `layout::entities`.
   region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
-         placement_options options, key_endpoint::accepted_types types);
+         placement_options options, key_target::accepted_types types);
 
   /// Returns the constructor's `types` argument for refs that accept T or, if T is a variant, any of its alternatives.
   /// Also registers the decoders for those types.
   template <typename T>
-  [[nodiscard]] static key_endpoint::accepted_types acceptors_for() noexcept {
+  [[nodiscard]] static key_target::accepted_types acceptors_for() noexcept {
     message::require_sendable<T>();
     message::make_decodable<T>();
-    return {&actor_kernel::select_acceptor_with_calls<T, key_endpoint>,
-            &key_endpoint::find_type<actor_kernel::with_calls<T>>};
+    return {&actor_kernel::select_acceptor_with_calls<T, key_target>,
+            &key_target::find_type<actor_kernel::with_calls<T>>};
   }
 
   void host(host_request request) const;
 
   template <typename T>
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const {
-    return actor_kernel::refs::typed<T>(endpoint_of(key), &key_endpoint::accept<T>);
+    return actor_kernel::refs::typed<T>(target_of(key), &key_target::accept<T>);
   }
   /// Like `ref<T>(key).tell`, but avoids creating the ref if the message can go to another node immediately.
   template <typename T>
@@ -62,7 +62,7 @@ class region {
   [[nodiscard]] std::size_t actor_count() const;
 
  private:
-  [[nodiscard]] actor_kernel::endpoint_ptr endpoint_of(std::string_view key) const;
+  [[nodiscard]] actor_kernel::ref_target_ptr target_of(std::string_view key) const;
   [[nodiscard]] bool try_send_away(std::string_view key, erased_message& item) const;
 
   std::shared_ptr<dispatcher> dispatcher_;

@@ -25,15 +25,21 @@ constexpr duration stall_warning_delay = 25 * retry_interval;
 /// How often a handoff checks which actors are still running. Most actors stop within this time. The keys of slower
 /// actors stay on this node, so that the rest of their slots can move.
 constexpr std::chrono::milliseconds review_interval{10};
+/// A vote is applied at once if the actors' lease would otherwise expire within this time.
+constexpr duration lease_margin = 5 * retry_interval;
 /// How long a leaving member waits for unresponsive guests that use it as their proxy.
 constexpr std::chrono::milliseconds guests_timeout{500};
+/// A handoff makes *progress* each time that this many actors have ended. While it does, it is short of CPU time, and
+/// is not just waiting for a few slow actors.
+constexpr std::size_t progress_actors = 256;
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
 
 actor_ref<proxy_status> region_of_guest(const region_setup& setup, const actor_node& guest) {
   return message::remote_ref_of<proxy_status>(setup.kernel, {guest, setup.path, any_incarnation});
 }
 
-std::string obstacle_of_node(const cluster::lease_news& update, std::size_t reachable_count, std::size_t needed_count) {
+std::string blocker_of_node(const cluster::lease_update& update, std::size_t reachable_count,
+                            std::size_t needed_count) {
   const auto& members = *update.members;
   if (members.phase == cluster::phase::joining) {
     return "this node has not joined a cluster, because no seed has answered";
@@ -53,7 +59,7 @@ std::string obstacle_of_node(const cluster::lease_news& update, std::size_t reac
     return "this node cannot confirm that it reaches a majority of the members, which cluster.keep-majority requires; "
            "check the other members and the network";
   }
-  if (!update.arbiter_obstacle.empty()) return update.arbiter_obstacle;
+  if (!update.arbiter_blocker.empty()) return update.arbiter_blocker;
   return update.lease ? "" : "this node has no quorum, because too few members answer its pings; check the network";
 }
 
@@ -73,21 +79,24 @@ void region_actor::on_start(context& self) { self.every(retry_interval, region_t
 // --- input ---
 
 void region_actor::receive(context& self, region_message input) {
+  // A heartbeat usually only renews a vote. The next `retry` applies all such votes together, if the lease can wait.
+  const status* const received = std::get_if<status>(&input);
+  const bool can_wait = received != nullptr && self.now() < defers_votes_until_ && core_.is_repetition(*received);
   std::visit([&](auto& item) { this->handle(self, item); }, input);
-  self.call_when_drained();
+  if (!can_wait) self.call_when_drained();
 }
 
-void region_actor::handle(context& self, cluster::lease_news& update) {
+void region_actor::handle(context& self, cluster::lease_update& update) {
   stranded_.set_reachable(update.members->reachable_nodes(), [&](const actor_node& lost) {
     return dispatcher_->sent_asks([&](const route_table& table, key_hash hash) { return table.is_at(hash, lost); });
   });
   stranded_.fail_dead(*update.members, update.dead, setup_);
-  proxy_.handle_news(update);
+  proxy_.handle_lease_update(update);
   update_host_conditions(self, update);
-  if (!members_ || is_gathering()) handover_.hosts_until = self.now() + membership::seed_wait::length + retry_interval;
+  if (!members_ || is_syncing()) handover_.hosts_until = self.now() + membership::seed_wait::length + retry_interval;
   members_ = update.members;
   offer_ = update.holds_readiness ? ownership::offer::if_alone : ownership::offer::always;
-  majority_.handle_news(update, self.now());
+  majority_.handle_lease_update(update, self.now());
   silenced_ = std::move(update.silenced);
   possible_owners_ = std::move(update.possible_owners);
   update_peers();
@@ -96,8 +105,8 @@ void region_actor::handle(context& self, cluster::lease_news& update) {
     core_.handle_lease(lease_ != nullptr);
     dispatcher_->set_lease(actors_lease_ = nullptr);
   }
-  // Limit the list of kept keys (whose actors are still finishing here) to a quarter of the maximum message size.
-  kept_count_max_ = update.message_bytes_max / 4 / kept_key::encoded_bytes;
+  // Limit the list of pinned keys (whose actors are still finishing here) to a quarter of the maximum message size.
+  pinned_count_max_ = update.message_bytes_max / 4 / pinned_key::encoded_bytes;
   if (update.leave_guard && departure_ == departure::none) {
     departure_ = departure::awaits_guests;
     leave_guard_ = std::move(update.leave_guard);
@@ -171,7 +180,7 @@ void region_actor::begin_handover(context& self) {
 
 void region_actor::advance_departure(context& self) {
   using refusal = dispatcher::refusal;
-  const bool lacks_successor = !core_.has_other_hosts() && !is_gathering();
+  const bool lacks_successor = !core_.has_other_hosts() && !is_syncing();
   if (lacks_successor && (has_factory_ || core_.has_claiming_peers())) begin_draining(self);
   if (!has_factory_ || !core_.is_needed_by_peers()) begin_handover(self);
 
@@ -185,7 +194,7 @@ void region_actor::advance_departure(context& self) {
   dispatcher_->set_refusal(lacks_successor ? without_successor : refusal::none);
 }
 
-void region_actor::update_host_conditions(context& self, const cluster::lease_news& update) {
+void region_actor::update_host_conditions(context& self, const cluster::lease_update& update) {
   const std::size_t quorum = update.seed_count / 2 + 1;
   // The option `members_min` applies only until this node is first *admitted*, that is, allowed to run the actors.
   const std::size_t needed_count =
@@ -194,7 +203,7 @@ void region_actor::update_host_conditions(context& self, const cluster::lease_ne
   const bool has_enough_members = std::cmp_greater_equal(reachable_count, needed_count);
   core_.set_members_min(needed_count);
   request_lease_ = has_enough_members ? update.request_lease : nullptr;
-  obstacle_.of_node = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
+  blocker_.of_node = blocker_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
   const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
   const bool is_first_update = !members_;
   if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving()) {
@@ -234,6 +243,7 @@ void region_actor::handle(context& self, host_request& request) {
 
 void region_actor::handle(context& self, const actor_ended& notice) {
   const bool has_failed_to_start = dispatcher_->handle_ended(notice);
+  if (++ended_count_ % progress_actors == 0) progressed_at_ = self.now();
   if (setup_.kind != layout::singleton) return;
   self.write(event{severity::info, "singleton_stopped"}.with("name", setup_.name));
   failed_starts_ = has_failed_to_start ? failed_starts_ + 1 : 0;
@@ -253,14 +263,15 @@ void region_actor::handle(context& self, region_timer timer) {
   switch (timer) {
     case region_timer::retry:
       core_.handle_retry();
+      if (progressed_at_ <= self.now() - retry_interval) core_.allow_next_batch();
       if (majority_.take_heartbeat(self.now())) core_.handle_heartbeat();
-      warn_of_obstacle(self);
+      warn_of_blocker(self);
       warn_of_destroyed_coroutines(self);
       return warn_if_stalled(self);
     case region_timer::idle_sweep: dispatcher_->stop_idle(); return;
     case region_timer::allow_restart: has_just_started_singleton_ = false; return;
     case region_timer::first_host_wait: core_.set_first_host_members_min(0); return;
-    case region_timer::review_kept: review_ = review::due; return;
+    case region_timer::review_pinned: review_ = review::due; return;
     case region_timer::guests_wait:
       if (!dispatcher_->take_guest_traffic() || self.now() >= handover_.guests_until) return begin_departure(self);
       self.after(guests_timeout, region_timer::guests_wait);
@@ -270,8 +281,7 @@ void region_actor::handle(context& self, region_timer timer) {
       return;
     case region_timer::peers_wait: return begin_handover(self);
     case region_timer::handover_timeout:
-      if (self.now() < handover_.backlogs_until && core_.has_other_hosts() &&
-          (core_.has_lingering_actors() || !proxy_.detaching_guests().empty())) {
+      if (self.now() < handover_.backlogs_until && is_handover_advancing(self.now())) {
         handover_.timer = self.after(retry_interval, region_timer::handover_timeout);
         return;
       }
@@ -298,6 +308,9 @@ void region_actor::on_drained(context& self) {
   const bool wants_to_host = has_factory_ && !is_leaving() && has_quorum_ && !hosting_paused_until_;
   core_.set_offer(wants_to_host ? offer_ : ownership::offer::none);
   advance_departure(self);
+  // There is no time for batches without a quorum, or in the second half of a shutdown.
+  const bool must_hurry = !has_quorum_ || (is_leaving() && self.now() >= handover_.guests_until);
+  core_.set_actor_count(must_hurry ? 0 : dispatcher_->actor_count());
   do {
     apply_majority(self.now());
   } while (apply(self, core_.poll_effects()) || serve_guests(self) || should_become_candidate());
@@ -319,10 +332,11 @@ void region_actor::apply_majority(instant now) {
   using enum ownership::permit;
   const bool must_wait = majority_.has_lost_hosts() || majority_.awaits_new_hosts(now);
   core_.set_permit(!actors_lease_ ? none : must_wait ? keep : open);
+  defers_votes_until_ = actors_lease_ && !must_wait ? majority_.lease_expiry() - lease_margin : instant::min();
   core_.set_ballot(majority_.ballot());
-  obstacle_.outage = majority_.outage(setup_.name, now);
-  dispatcher_->set_outage(obstacle_.outage);
-  proxy_.set_outage(obstacle_.outage);
+  blocker_.outage = majority_.outage(setup_.name, now);
+  dispatcher_->set_outage(blocker_.outage);
+  proxy_.set_outage(blocker_.outage);
 }
 
 void region_actor::set_actors_lease(instant expiry, instant now) {
@@ -351,32 +365,32 @@ bool region_actor::apply(context& self, ownership::effects effects) {
         .try_tell(std::move(own_status));
   }
   core_.handle_stopped(stopped_slots);
-  return review_kept(self, effects.stopping & ~stopped_slots) || stopped_slots.any();
+  return review_pinned(self, effects.stopping & ~stopped_slots) || stopped_slots.any();
 }
 
 bool region_actor::serve_guests(context& self) {
   const bool has_new_status = proxy_.detach(dispatcher_->release_guests(proxy_.detaching_guests()), core_);
-  for (auto& [guest, news] : proxy_.poll_effects(core_)) {
+  for (auto& [guest, guest_status] : proxy_.poll_effects(core_)) {
     const auto receiver = region_of_guest(setup_, guest);
-    if (news.is_detached) self.unwatch(receiver);
+    if (guest_status.is_detached) self.unwatch(receiver);
     // Ignore a failure, because a guest without an answer repeats its request to detach.
-    (void)receiver.try_tell(std::move(news));
+    (void)receiver.try_tell(std::move(guest_status));
   }
   return has_new_status;
 }
 
-bool region_actor::review_kept(context& self, const slot_set& stopping) {
+bool region_actor::review_pinned(context& self, const slot_set& stopping) {
   if (!core_.has_lingering_actors()) {
     if (review_ == review::due) review_ = review::none;
     return false;
   }
   if (review_ == review::none) {
     review_ = review::scheduled;
-    self.after(review_interval, region_timer::review_kept);
+    self.after(review_interval, region_timer::review_pinned);
   }
-  if (review_ != review::due || !core_.may_change_kept()) return false;
+  if (review_ != review::due || !core_.may_change_pinned()) return false;
   review_ = review::none;
-  core_.handle_kept(dispatcher_->review_kept(stopping, kept_count_max_));
+  core_.handle_pinned(dispatcher_->review_pinned(stopping, pinned_count_max_));
   return true;
 }
 
@@ -415,14 +429,14 @@ void region_actor::warn_if_stalled(context& self) {
                        "respond; check the network to them, and look for a blocked actor there"));
 }
 
-std::string region_actor::obstacle() const {
+std::string region_actor::blocker() const {
   if (is_leaving()) return {};
-  if (!obstacle_.outage.empty()) return obstacle_.outage;
+  if (!blocker_.outage.empty()) return blocker_.outage;
   if (!has_factory_) {
     if (dispatcher_->waiting_count() == 0 || core_.has_other_hosts()) return {};
     return "messages wait, but no reachable member can run the actors; check that a running node has called host()";
   }
-  if (!obstacle_.of_node.empty() || (core_.is_admitted() && actors_lease_)) return obstacle_.of_node;
+  if (!blocker_.of_node.empty() || (core_.is_admitted() && actors_lease_)) return blocker_.of_node;
   if (core_.is_admitted()) {
     return "this node waits for the other hosts to accept it; if this persists, check the network between all hosts";
   }
@@ -436,29 +450,35 @@ std::string region_actor::obstacle() const {
          "runs the actors";
 }
 
-void region_actor::warn_of_obstacle(context& self) {
-  auto current = obstacle();
-  obstacle_.lasted = current.empty() ? duration{0} : obstacle_.lasted + retry_interval;
-  if (current.empty()) obstacle_.last_logged.clear();
-  if (obstacle_.lasted < stall_warning_delay || current == obstacle_.last_logged) return;
-  obstacle_.last_logged = std::move(current);
+void region_actor::warn_of_blocker(context& self) {
+  auto current = blocker();
+  blocker_.lasted = current.empty() ? duration{0} : blocker_.lasted + retry_interval;
+  if (current.empty()) blocker_.last_logged.clear();
+  if (blocker_.lasted < stall_warning_delay || current == blocker_.last_logged) return;
+  blocker_.last_logged = std::move(current);
   self.write(event{severity::warning, "not_hosting"}
                  .with("name", setup_.name)
-                 .with("why", obstacle_.last_logged)
+                 .with("why", blocker_.last_logged)
                  .with("message",
                        "this node cannot run the singleton or entities now, so their messages wait unless another node "
                        "runs them; the field 'why' has the cause"));
 }
 
+bool region_actor::is_handover_advancing(instant now) const {
+  if (dispatcher_->actor_count() > ownership::batch_actors) return true;
+  if (core_.has_claims() && progressed_at_ > now - setup_.options.handover_timeout) return true;
+  return core_.has_other_hosts() && (core_.has_lingering_actors() || !proxy_.detaching_guests().empty());
+}
+
 bool region_actor::has_handed_over(instant now) const {
   // Do not leave while this node knows no other host and is still learning about the other members. It may turn out to
   // be the only host, and then no other node could run the singleton or entities that its actors still need.
-  if (has_factory_ && is_gathering() && members_->phase == cluster::phase::joined && !core_.has_other_hosts()) {
+  if (has_factory_ && is_syncing() && members_->phase == cluster::phase::joined && !core_.has_other_hosts()) {
     return false;
   }
   // Before leaving, send the waiting messages if another host may exist. Assume that one may exist while this node has
   // only just started, because it may not have heard of all hosts yet.
-  const bool may_have_host = core_.has_other_hosts() || is_gathering() || !core_.is_confirmed() ||
+  const bool may_have_host = core_.has_other_hosts() || is_syncing() || !core_.is_confirmed() ||
                              (now < handover_.hosts_until && members_->members.size() > 1);
   const bool has_sent_all = dispatcher_->waiting_count() == 0 || !may_have_host;
   return has_sent_all && (!has_factory_ || (!core_.has_claims() && core_.is_confirmed()));

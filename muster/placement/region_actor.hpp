@@ -22,7 +22,7 @@ enum class region_timer : std::uint8_t {
   allow_restart,
   handover_timeout,
   first_host_wait,
-  review_kept,
+  review_pinned,
   guests_wait,
   successor_wait,
   peers_wait,
@@ -33,10 +33,10 @@ struct node_drained {
   static constexpr bool skips_dead_letter = true;
 };
 
-/// The region's actor is a *lease holder* of the cluster node (see lease_holder.hpp). `lease_news` carries that node's
-/// state. `lease_holder_absent` names another node that does not have this region.
+/// The region's actor is a *lease holder* of the cluster node (see lease_holder.hpp). `lease_update` carries that
+/// node's state. `lease_holder_absent` names another node that does not have this region.
 using region_message =
-    std::variant<cluster::lease_news, cluster::lease_holder_absent, status, host_request, actor_ended, region_timer,
+    std::variant<cluster::lease_update, cluster::lease_holder_absent, status, host_request, actor_ended, region_timer,
                  node_drained, proxy_request, cluster::lease_holder_lost_tell>;
 
 /// The system actor that manages one singleton or one kind of entities on this node (see `region`). `core_` decides
@@ -53,7 +53,7 @@ class region_actor final : public actor<region_message> {
   void on_stop(context& self) override;
 
  private:
-  void handle(context& self, cluster::lease_news& update);
+  void handle(context& self, cluster::lease_update& update);
   void handle(context&, const cluster::lease_holder_absent& notice) { core_.handle_absent(notice.node); }
   void handle(context&, const cluster::lease_holder_lost_tell& lost) {
     proxy_.handle_lost_tell(slot_of(setup_.kind, lost.key));
@@ -65,7 +65,7 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, const node_drained&);
   void handle(context& self, const proxy_request& request);
 
-  void update_host_conditions(context& self, const cluster::lease_news& update);
+  void update_host_conditions(context& self, const cluster::lease_update& update);
   /// Advances the agreement on the hosts, and passes its results on to `core_` and to `actors_lease_`.
   void apply_majority(instant now);
   /// Begins, extends or ends the lease of this region's actors.
@@ -86,18 +86,20 @@ class region_actor final : public actor<region_message> {
   void advance_departure(context& self);
   /// Rebuilds the list of keys whose actors are still finishing their work here, or schedules that if it is not due
   /// yet. Returns true if `core_` was given a new list.
-  bool review_kept(context& self, const slot_set& stopping);
+  bool review_pinned(context& self, const slot_set& stopping);
   void warn_of_destroyed_coroutines(context& self);
   void warn_if_stalled(context& self);
   /// Explains why this node cannot run the singleton or the entities. Empty if it can, or if it is leaving. If `host`
   /// was not called here, it is also empty unless messages are waiting and no other host is known.
-  [[nodiscard]] std::string obstacle() const;
-  void warn_of_obstacle(context& self);
+  [[nodiscard]] std::string blocker() const;
+  void warn_of_blocker(context& self);
   void start_singleton(context& self);
   [[nodiscard]] bool is_leaving() const noexcept { return departure_ > departure::awaits_guests; }
-  [[nodiscard]] bool is_gathering() const noexcept {
+  [[nodiscard]] bool is_syncing() const noexcept {
     return members_ && members_->view == cluster::view_state::gathering;
   }
+  /// True if this leaving node should wait beyond `handover_timeout`.
+  [[nodiscard]] bool is_handover_advancing(instant now) const;
   [[nodiscard]] bool has_handed_over(instant now) const;
 
   /// The stages of leaving the cluster. First the node's guests get a moment to send their last messages. Then its
@@ -109,12 +111,12 @@ class region_actor final : public actor<region_message> {
   struct handover_limit {
     timer_id timer;
     instant hosts_until{};   ///< until this time, assume that a node that started with this one may yet become a host
-    instant guests_until{};  ///< the end of the wait for guests that are still sending
+    instant guests_until{};  ///< the end of the wait for guests that are still sending, and of the batches
     /// The deadline for sending unhandled messages to the next host; it may be after `handover_timeout`.
     instant backlogs_until{};
   };
 
-  struct obstacle_report {
+  struct blocker_report {
     std::string of_node;  ///< why the cluster node's state prevents hosting; empty if it does not
     std::string outage;   ///< why this side of a partition has no majority of the hosts; empty if it has
     std::string last_logged;
@@ -125,7 +127,7 @@ class region_actor final : public actor<region_message> {
   const region_setup& setup_;
   ownership core_;
   host_majority majority_;
-  std::set<actor_node> silenced_;         // from the last `lease_news`
+  std::set<actor_node> silenced_;         // from the last `lease_update`
   std::set<actor_node> possible_owners_;  // likewise
   std::set<actor_node> excluded_;         // the last result of `majority_.excluded`
   stranded_asks stranded_;
@@ -133,15 +135,16 @@ class region_actor final : public actor<region_message> {
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   // The lease that the actors check, or null. It ends with `lease_`, or earlier without a majority of the hosts.
   std::shared_ptr<actor_kernel::lease> actors_lease_;
+  instant defers_votes_until_{instant::min()};  // until then, a heartbeat without a change causes no `on_drained`
   std::function<void(const any_ref&)> on_singleton_start_;
   std::function<void()> request_lease_;  // requests a lease from the arbiter; null while too few members are reachable
   duration stalled_for_{0};
-  obstacle_report obstacle_;
+  blocker_report blocker_;
   std::size_t failed_starts_{0};  // the singleton's consecutive failures to start
   // Set while this node leaves the singleton to other hosts, after repeated failures to start it. The node offers to
   // host again when this time has passed and no other host is left.
   std::optional<instant> hosting_paused_until_;
-  std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `lease_news`
+  std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `lease_update`
   // The condition under which this node offers to host, if it is able to.
   ownership::offer offer_{ownership::offer::always};
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
@@ -150,8 +153,10 @@ class region_actor final : public actor<region_message> {
   departure departure_{departure::none};
   // The deadlines for stopping; set once this leaving node starts to wait for its unfinished work.
   std::optional<actor_kernel::stop_schedule> stop_times_;
-  review review_{review::none};  // the state of the timer for `review_kept`
-  std::size_t kept_count_max_{0};
+  review review_{review::none};  // the state of the timer for `review_pinned`
+  std::size_t pinned_count_max_{0};
+  std::size_t ended_count_{0};             // the actors that have ended on this node
+  instant progressed_at_{instant::min()};  // when `ended_count_` last reached a multiple of `progress_actors`
   std::uint64_t reported_coroutines_{0};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held
   handover_limit handover_;

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "muster/placement/kept_keys.hpp"
+#include "muster/placement/pinned_keys.hpp"
 
 namespace muster::placement {
 
@@ -17,7 +17,7 @@ struct routes {
   slot_set local{};  ///< the slots whose messages are delivered on this node
   remote_slots remote{};
   /// For each other node, the keys whose actors are still finishing their work there.
-  std::vector<std::pair<actor_node, kept_keys>> kept{};
+  std::vector<std::pair<actor_node, pinned_keys>> pinned{};
   bool has_successor{false};  ///< there are other hosts, and all of them accept a leaving actor's unhandled messages
 };
 
@@ -42,11 +42,11 @@ class route_table {
   /// that were meant for this node's actor are then still delivered here. If they were forwarded to the next owner,
   /// later messages could overtake them.
   [[nodiscard]] bool is_leaving(key_hash hash) const;
-  [[nodiscard]] const kept_keys& own_kept() const noexcept { return own_kept_; }
-  [[nodiscard]] const slot_set& own_kept_slots() const noexcept { return own_kept_slots_; }
+  [[nodiscard]] const pinned_keys& own_pinned() const noexcept { return own_pinned_; }
+  [[nodiscard]] const slot_set& own_pinned_slots() const noexcept { return own_pinned_slots_; }
 
   void update(routes current);
-  void set_own_kept(kept_keys keys, const slot_set& stopping);
+  void set_own_pinned(pinned_keys keys, const slot_set& stopping);
   /// Records that the slot has no actor left on this node.
   void handle_vacated(std::size_t slot) noexcept { vacating_[slot] = false; }
   /// Forgets the local slots after this node has lost its lease. Other nodes may have taken them over, so no actor
@@ -56,8 +56,8 @@ class route_table {
  private:
   routes current_;
   slot_set vacating_;  // the slots that this node is giving up, and that may still have actors here
-  kept_keys own_kept_;
-  slot_set own_kept_slots_;
+  pinned_keys own_pinned_;
+  slot_set own_pinned_slots_;
 };
 
 }  // namespace muster::placement

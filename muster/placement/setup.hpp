@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "muster/actor/kernel/work_metrics.hpp"
-#include "muster/placement/key_endpoint.hpp"
+#include "muster/placement/key_target.hpp"
 #include "muster/placement/options.hpp"
 #include "muster/placement/slots.hpp"
 
@@ -26,7 +26,7 @@ struct region_setup {
   std::string name;
   std::string path;  ///< the path of the `region_actor`, which is the same on all nodes
   placement_options options;
-  key_endpoint::accepted_types types;
+  key_target::accepted_types types;
   actor_kernel::work_metrics* metrics{nullptr};
   actor_kernel::ask_metrics* asks{nullptr};
 };

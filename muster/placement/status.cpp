@@ -9,17 +9,17 @@ namespace {
 
 constexpr std::size_t word_bits = 64;
 
-void write_kept(const placement::kept_keys& keys, message::writer& into) {
+void write_pinned(const placement::pinned_keys& keys, message::writer& into) {
   const message::writer::block list{into};
-  for (const placement::kept_key& key : keys) {
+  for (const placement::pinned_key& key : keys) {
     message::write(into, key.hash);
     message::write(into, key.needed_depth);
   }
 }
 
-placement::kept_keys read_kept(message::reader& from) {
+placement::pinned_keys read_pinned(message::reader& from) {
   const message::reader::block list{from};
-  std::vector<placement::kept_key> keys;
+  std::vector<placement::pinned_key> keys;
   while (!from.at_end() && !from.failed()) {
     keys.push_back({message::read<placement::key_hash>(from), message::read<std::uint8_t>(from)});
   }
@@ -53,9 +53,9 @@ void codec<placement::status>::write(const placement::status& value, message::wr
   placement::write_slots(value.announced.claimed, into);
   placement::write_slots(value.announced.open, into);
   const bool has_later_fields = value.announced.takes_backlogs || value.announced.ballot;
-  if (value.announced.kept.empty() && !value.announced.needs_actors && !has_later_fields) return;
+  if (value.announced.pinned.empty() && !value.announced.needs_actors && !has_later_fields) return;
   placement::write_slots(value.announced.yielded, into);
-  write_kept(value.announced.kept, into);
+  write_pinned(value.announced.pinned, into);
   into.boolean(value.announced.needs_actors);
   if (has_later_fields) into.boolean(value.announced.takes_backlogs);
   if (!value.announced.ballot) return;
@@ -77,7 +77,7 @@ placement::status codec<placement::status>::read(message::reader& from) {
   value.announced.open = placement::read_slots(from);
   if (from.at_end()) return value;
   value.announced.yielded = placement::read_slots(from);
-  value.announced.kept = read_kept(from);
+  value.announced.pinned = read_pinned(from);
   value.announced.needs_actors = from.boolean();
   value.announced.takes_backlogs = !from.at_end() && from.boolean();
   if (from.at_end()) return value;

@@ -10,7 +10,7 @@
 #include "muster/actor/remote_ref.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/message/codec.hpp"
-#include "muster/placement/kept_keys.hpp"
+#include "muster/placement/pinned_keys.hpp"
 
 namespace muster::placement {
 
@@ -44,9 +44,10 @@ struct announcement {
   std::uint64_t members_hash{0};
   slot_set claimed{};  ///< the node runs actors for these slots, or wants to
   slot_set open{};     ///< the node accepts messages for these slots
-  /// The slots that another node may take over, because this node claims them only for the unfinished actors in `kept`.
+  /// The slots that another node may take over, because this node claims them only for the unfinished actors in
+  /// `pinned`.
   slot_set yielded{};
-  kept_keys kept{};
+  pinned_keys pinned{};
   bool needs_actors{false};  ///< the node is leaving, and its unfinished work may still need these actors
   /// True if the node accepts the unhandled messages (the backlog) of an actor that moves to it, and delivers them
   /// before that actor's waiting messages.
@@ -85,6 +86,10 @@ void write_slots(slot_set slots, message::writer& into);
 template <>
 inline constexpr bool muster::actor_kernel::is_barrier_message<muster::placement::status> = true;
 
+/// The message `muster.placement.status` is a block with these fields, as tests/golden/placement-*.hex show. The
+/// hash of the members is the XOR of their `hash_text(name, incarnation)`. A set of slots is a block of 64-bit words,
+/// lowest slot first, without trailing zero words. The ballot and the two times are left out if there is no ballot. The
+/// field before them is then left out if it is false, and then the three before that if all are empty.
 template <>
 struct muster::codec<muster::placement::status> {
   static void write(const placement::status& value, message::writer& into);

@@ -1,7 +1,7 @@
 #include "muster/receptionist/any_listing.hpp"
 
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 
@@ -18,12 +18,12 @@ any_ref ref_of(const receptionist::row& registration) {
     return message::remote_ref_of<no_message>(resolver.system(), resolver.address_of(registration));
   }
   using namespace actor_kernel;
-  if (endpoint_ptr target =
+  if (ref_target_ptr target =
           resolver.system()->find(registration.path.view(), actor_incarnation{registration.incarnation})) {
     return refs::any(std::move(target));
   }
   return refs::any(
-      endpoint_ptr{new stopped_endpoint<no_message>{resolver.system(), resolver.address_of(registration)}});
+      ref_target_ptr{new typed_stopped_target<no_message>{resolver.system(), resolver.address_of(registration)}});
 }
 
 }  // namespace

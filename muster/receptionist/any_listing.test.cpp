@@ -49,7 +49,7 @@ class an_any_listing : public ::testing::Test {
   using listings = std::vector<std::vector<std::string>>;
 
   test_system env_;
-  std::shared_ptr<fake_directory> directory_{std::make_shared<fake_directory>()};
+  std::shared_ptr<fake_store> directory_{std::make_shared<fake_store>()};
   handle receptionist_{start(env_.system, directory_, options{}.max_subscribers_per_key(2))};
   probe<inspector_message> inspector_{env_.system, {.name = "operator"}};
 };
@@ -87,7 +87,7 @@ TEST_F(an_any_listing, marks_unreachable_and_stopped_actors) {
   const auto stopped = spawn<api_message>("gone");
   receptionist_.tell(register_{api_key, stopped});
   directory_->report("api-service", "n2", "/user/x");
-  directory_->report("n2", reachability::state::unreachable);
+  directory_->report("n2", reach::unreachable);
   env_.run();
   env_.system.stop(stopped);
   env_.run();

@@ -1,4 +1,4 @@
-#include "muster/receptionist/cluster_directory.hpp"
+#include "muster/receptionist/cluster_store.hpp"
 
 #include <set>
 
@@ -604,8 +604,8 @@ TEST(a_cluster_directory, reports_nothing_after_detach_although_its_node_has_new
   nodes.cluster.run(seconds{5});
   for (const bool detaches_at_once : {false, true}) {
     const auto has_reported = std::make_shared<bool>(false);
-    cluster_directory observed{nodes.cluster.at("B").handle};
-    observed.attach([has_reported](const directory_update&) { *has_reported = true; });
+    cluster_store observed{nodes.cluster.at("B").handle};
+    observed.attach([has_reported](const store_update&) { *has_reported = true; });
     if (!detaches_at_once) nodes.cluster.run(seconds{1});
     observed.detach();
     nodes.cluster.run(seconds{1});

@@ -8,6 +8,7 @@
 #include "muster/actor/kernel/callback_answer.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/actor/trace.hpp"
+#include "muster/gossip/stable_hash.hpp"
 #include "muster/receptionist/routed_ask.hpp"
 
 namespace muster::receptionist {
@@ -44,10 +45,10 @@ class early_messages::queue {
     messages_.push_back(std::move(kept));
   }
 
-  /// True if the queue should be flushed now: a receiver that it waits for has appeared, the gathering of registrations
+  /// True if the queue should be flushed now: a receiver that it waits for has appeared, the initial sync
   /// that it waits for has ended, or the queue is closed.
   [[nodiscard]] bool is_due() const {
-    return is_closed() || (awaits_listing_ && !target_->is_gathering()) ||
+    return is_closed() || (awaits_listing_ && !target_->is_syncing()) ||
            (awaits_receiver_ && !target_->receivers().empty());
   }
 
@@ -55,7 +56,7 @@ class early_messages::queue {
   /// then sends to them cannot overtake a buffered broadcast.
   std::vector<any_ref> advance(bool is_last_chance) {
     if (target_ == nullptr) return {};
-    round now{.is_gathering = target_->is_gathering(), .is_last = is_last_chance};
+    round now{.is_syncing = target_->is_syncing(), .is_last = is_last_chance};
     std::vector<any_ref> receivers = target_->receivers();
     now.has_receivers = !receivers.empty();
     // Send buffered broadcasts only to newly discovered remote actors. Local registrations are known at once, so a new
@@ -64,13 +65,15 @@ class early_messages::queue {
       const bool is_new = receiver.is_remote() && served_.emplace(receiver.address().node, receiver.path()).second;
       if (is_new) now.newcomers.push_back(receiver);
     }
-    if (now.is_gathering && !now.is_last && now.newcomers.empty() && !(awaits_receiver_ && now.has_receivers)) {
+    if (now.is_syncing && !now.is_last && now.newcomers.empty() && !(awaits_receiver_ && now.has_receivers)) {
       return receivers;
     }
     if (now.has_receivers) owner_->known_[target_->key.hash() % owner_->known_.size()] = target_->key.hash();
-    owner_->count_ -= messages_.remove_if([&](message& kept) { return try_finish(kept, now); });
+    const std::size_t sent_count = messages_.remove_if([&](message& kept) { return try_finish(kept, now); });
+    owner_->count_ -= sent_count;
+    if (sent_count != 0) owner_->kernel_->waits.wake_each(actor_kernel::wait_source(owner_));
     awaits_receiver_ = awaits_receiver_ && !now.has_receivers;
-    awaits_listing_ = awaits_listing_ && now.is_gathering;
+    awaits_listing_ = awaits_listing_ && now.is_syncing;
     return receivers;
   }
 
@@ -85,7 +88,7 @@ class early_messages::queue {
 
  private:
   struct round {
-    bool is_gathering{false};
+    bool is_syncing{false};
     bool is_last{false};
     bool has_receivers{false};
     std::vector<any_ref> newcomers{};
@@ -93,7 +96,7 @@ class early_messages::queue {
 
   bool try_finish(message& kept, const round& now) const {
     const trace_scope traced{kept.trace};
-    const bool may_wait = !now.is_last && (now.is_gathering || kept.rule == if_none::waits);
+    const bool may_wait = !now.is_last && (now.is_syncing || kept.rule == if_none::waits);
     try {
       if (!kept.send_copy) {
         if (may_wait && !now.has_receivers) return false;
@@ -103,7 +106,7 @@ class early_messages::queue {
       for (const any_ref& newcomer : now.newcomers) kept.send_copy(newcomer);
       kept.has_receiver = kept.has_receiver || !now.newcomers.empty();
       if (may_wait) return false;
-      if (!now.is_gathering && (kept.has_receiver || target_->may_drop())) return true;
+      if (!now.is_syncing && (kept.has_receiver || target_->may_drop())) return true;
     } catch (...) {
       // Encoding the message threw an exception. The sender's call has already returned and cannot catch it, so the
       // message becomes a dead letter below.
@@ -126,8 +129,11 @@ class early_messages::queue {
 /// `routed_ask` so that a stopping node waits for it, as it does for any ask.
 class early_messages::waiter final : public routed_ask {
  public:
-  waiter(std::shared_ptr<early_messages> owner, std::shared_ptr<shared_queue> kept)
-      : routed_ask{owner->kernel_, wait_max, /*asker=*/nullptr}, owner_{std::move(owner)}, kept_{std::move(kept)} {}
+  waiter(std::shared_ptr<early_messages> owner, std::shared_ptr<shared_queue> kept, const actor_kernel::wait_key& key)
+      : routed_ask{owner->kernel_, wait_max, /*asker=*/nullptr},
+        owner_{std::move(owner)},
+        kept_{std::move(kept)},
+        key_{key} {}
 
  private:
   bool send(const refuser_set& /*refusers*/, duration /*timeout*/) override {
@@ -135,6 +141,9 @@ class early_messages::waiter final : public routed_ask {
   }
   [[nodiscard]] bool has_routee() const override {
     return kept_->with([](const queue& locked) { return locked.is_due(); });
+  }
+  [[nodiscard]] std::optional<actor_kernel::wait_key> wait_for_routee() const override {
+    return has_routee() ? std::nullopt : std::optional{key_};
   }
   [[nodiscard]] error no_actor_error() const override { return {}; }
   void give_up(error /*cause*/) override {
@@ -145,12 +154,14 @@ class early_messages::waiter final : public routed_ask {
 
   const std::shared_ptr<early_messages> owner_;
   const std::shared_ptr<shared_queue> kept_;
+  const actor_kernel::wait_key key_;
 };
 
 void early_messages::with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change) {
   const std::shared_ptr<const target> shared_target = std::move(to);
   // `change` may throw while it encodes a message. Rethrow only after starting the `waiter` that flushes a new queue.
   std::exception_ptr thrown;
+  const auto key = listing_wait_key(shared_target->key, shared_target->type, awaited::flush);
   for (bool is_done = false; !is_done;) {
     const auto kept = queues_.with([&](queue_map& queues) {
       auto& found = queues[{shared_target->key, &shared_target->type}];
@@ -167,7 +178,9 @@ void early_messages::with_queue(std::unique_ptr<const target> to, const std::fun
         thrown = std::current_exception();
       }
     });
-    if (is_new) std::make_shared<waiter>(shared_from_this(), kept)->attempt();
+    // The listing may have changed before the new message was added, so the waiter of an older queue must look again.
+    is_new ? std::make_shared<waiter>(shared_from_this(), kept, key)->attempt()
+           : kernel_->waits.wake_first(key.source, key.detail);
   }
   if (thrown) std::rethrow_exception(thrown);
 }
@@ -193,6 +206,16 @@ void early_messages::handle_receiver(const any_key& key, const actor_kernel::mes
     return found != queues.end() ? found->second : nullptr;
   });
   if (kept != nullptr) kept->with([](queue& locked) { locked.flush(/*is_last_chance=*/false); });
+}
+
+actor_kernel::wait_key early_messages::listing_wait_key(const any_key& key, const actor_kernel::message_type& type,
+                                                        awaited condition) const noexcept {
+  const std::uint64_t buffer = gossip::mixed(actor_kernel::wait_source(this) + std::to_underlying(condition));
+  return {&kernel_->waits, key.hash(), buffer ^ actor_kernel::wait_source(&type)};
+}
+
+actor_kernel::wait_key early_messages::room_wait_key(const any_key& key) const noexcept {
+  return {&kernel_->waits, actor_kernel::wait_source(this), key.hash()};
 }
 
 bool early_messages::has_had_receiver(const any_key& key) const noexcept {

@@ -36,7 +36,7 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
     virtual ~target() = default;
 
     /// Whether `receivers` may still be missing registered actors.
-    [[nodiscard]] virtual bool is_gathering() const = 0;
+    [[nodiscard]] virtual bool is_syncing() const = 0;
     /// Whether a message without a receiver is dropped silently, instead of becoming a dead letter.
     [[nodiscard]] virtual bool may_drop() const { return false; }
     [[nodiscard]] virtual std::vector<any_ref> receivers() const = 0;
@@ -56,7 +56,7 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
   /// Buffers a message until there is a receiver. `send` must then send the message, or publish it as a dead letter.
   void keep_for_one(std::unique_ptr<const target> to, task send, if_none rule);
   /// Sends a message to the known receivers. Also buffers it for the remote receivers that this node discovers while it
-  /// is still gathering registrations. Returns the number of copies sent so far.
+  /// is still in its initial sync. Returns the number of copies sent so far.
   std::size_t send_to_all(std::unique_ptr<const target> to, copy_sender send);
   /// Sends the messages that are buffered for this key and type. Call it before sending to a receiver directly, so that
   /// the new message does not overtake them.
@@ -64,6 +64,14 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
 
   [[nodiscard]] bool has_had_receiver(const any_key& key) const noexcept;
   [[nodiscard]] bool has_room() const noexcept { return count_ < count_max; }
+
+  enum class awaited : std::uint8_t { routee, flush, room };
+  /// The queue in which routers or topics wait for the listing of `key` to change or to become complete. Its source is
+  /// the key's hash. Each buffer, message type and `condition` has its own queue.
+  [[nodiscard]] actor_kernel::wait_key listing_wait_key(const any_key& key, const actor_kernel::message_type& type,
+                                                        awaited condition) const noexcept;
+  /// The queue for a wait until this buffer has room for a message to `key`.
+  [[nodiscard]] actor_kernel::wait_key room_wait_key(const any_key& key) const noexcept;
 
  private:
   class queue;

@@ -49,7 +49,7 @@ class group_router : public router<T, group_router<T>> {
   static constexpr bool keeps_early_messages = true;
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return receptionist_.early(); }
   [[nodiscard]] const any_key& early_key() const noexcept { return key_; }
-  [[nodiscard]] bool is_gathering() const { return receptionist_.is_gathering(key_); }
+  [[nodiscard]] bool is_syncing() const { return receptionist_.is_syncing(key_); }
   [[nodiscard]] bool awaits_first_routee() const noexcept { return is_service_ && !early().has_had_receiver(key_); }
 
   receptionist::handle receptionist_;

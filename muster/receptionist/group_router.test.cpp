@@ -18,7 +18,7 @@ namespace {
 class routing : public ::testing::Test {
  protected:
   test_system env_;
-  std::shared_ptr<fake_directory> directory_{std::make_shared<fake_directory>()};
+  std::shared_ptr<fake_store> directory_{std::make_shared<fake_store>()};
   handle receptionist_{start(env_.system, directory_)};
   std::vector<std::unique_ptr<probe<api_message>>> workers_;
 
@@ -147,7 +147,7 @@ TEST_F(routing, by_least_in_flight_chooses_the_least_loaded_actor) {
 TEST_F(routing, skips_unreachable_actors) {
   add_worker();
   directory_->report("api-service", "n2", "/user/x");  // reports a registration on node n2
-  directory_->report("n2", reachability::state::unreachable);
+  directory_->report("n2", reach::unreachable);
   env_.run();
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 4; ++i) router.tell(api_message{i});
@@ -168,7 +168,7 @@ TEST_F(routing, without_an_actor_gives_a_dead_letter_or_an_error) {
 }
 
 TEST_F(routing, by_try_tell_does_not_overtake_a_message_that_waited_for_the_first_actor) {
-  directory_->report({.view = cluster::view_state::gathering});
+  directory_->report_update({.view = cluster::view_state::gathering});
   env_.run();
   const group_router<api_message> router{receptionist_, api_key};
   router.tell(api_message{1});
@@ -182,12 +182,12 @@ TEST_F(routing, by_try_tell_does_not_overtake_a_message_that_waited_for_the_firs
 }
 
 TEST_F(routing, of_an_early_broadcast_gives_a_dead_letter_if_the_complete_listing_is_empty) {
-  directory_->report({.view = cluster::view_state::gathering});
+  directory_->report_update({.view = cluster::view_state::gathering});
   env_.run();
   const group_router<api_message> router{receptionist_, api_key};
   EXPECT_EQ(router.broadcast(api_message{1}), 0U);
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 0U);
-  directory_->report({.view = cluster::view_state::complete});
+  directory_->report_update({.view = cluster::view_state::complete});
   env_.advance(std::chrono::seconds{1});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
 }
@@ -220,8 +220,8 @@ TEST_F(routing, omits_an_actor_whose_registration_is_refused_after_a_rejoin) {
   add_worker();
   for (const bool is_refused : {false, true}) {
     directory_->refuses_add = is_refused;
-    directory_->report({.closed = directory_update::closing{"split", /*is_failure=*/true}});
-    directory_->report({.reopened = true});
+    directory_->report_update({.closed = cluster::registration_update::closing{"split", /*is_failure=*/true}});
+    directory_->report_update({.reopened = true});
     env_.run();
     EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), is_refused ? paths{} : paths{"/user/w0"});
   }
@@ -230,9 +230,9 @@ TEST_F(routing, omits_an_actor_whose_registration_is_refused_after_a_rejoin) {
 TEST_F(routing, after_a_rejoin_omits_an_actor_that_deregistered_just_before_the_node_had_to_leave) {
   for (int i = 0; i < 2; ++i) add_worker();
   receptionist_.tell(deregister{api_key, workers_[0]->ref()});
-  directory_->report({.closed = directory_update::closing{"split", /*is_failure=*/true}});
+  directory_->report_update({.closed = cluster::registration_update::closing{"split", /*is_failure=*/true}});
   env_.run();
-  directory_->report({.reopened = true});
+  directory_->report_update({.reopened = true});
   env_.run();
   EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), paths{"/user/w1"});
 }
@@ -240,7 +240,7 @@ TEST_F(routing, after_a_rejoin_omits_an_actor_that_deregistered_just_before_the_
 using a_waiting_find = routing;
 
 TEST_F(a_waiting_find, over_the_limit_is_answered_at_once_unless_earlier_askers_have_stopped) {
-  directory_->report({.view = cluster::view_state::gathering});
+  directory_->report_update({.view = cluster::view_state::gathering});
   const probe<listing<api_message>> earlier{env_.system};
   probe<listing<api_message>> later{env_.system};
   for (int i = 0; i < 10'000; ++i) {
@@ -255,7 +255,7 @@ TEST_F(a_waiting_find, over_the_limit_is_answered_at_once_unless_earlier_askers_
   receptionist_.tell(find{api_key, later.ref()}.when_complete());
   env_.run();
   EXPECT_TRUE(later.take().empty());
-  directory_->report({.view = cluster::view_state::complete});
+  directory_->report_update({.view = cluster::view_state::complete});
   env_.run();
   EXPECT_EQ(later.take().size(), 1U);
 }

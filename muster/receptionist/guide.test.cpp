@@ -1,5 +1,5 @@
-// Runs the uses of the receptionist that docs/guide/receptionist.md and docs/reference/actor-api.md describe. Types and
-// variables have other names here.
+// Runs the uses of the receptionist that docs/guide/receptionist.md describes. Types and variables have other names
+// here.
 
 #include <gtest/gtest.h>
 

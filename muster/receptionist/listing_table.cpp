@@ -4,6 +4,8 @@
 #include <limits>
 #include <utility>
 
+#include "muster/cluster/identity.hpp"
+
 namespace muster::receptionist {
 
 listing_table::listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots,
@@ -121,17 +123,18 @@ std::vector<gossip::registration> listing_table::own_registrations() const {
   return out;
 }
 
-void listing_table::handle(directory_update update) {
+void listing_table::handle(store_update update) {
   pending_update batch{std::move(update)};
-  (void)handle_some(batch, batch.update.changes.size());
+  (void)handle_some(batch, batch.update.registrations.changes.size());
 }
 
 bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) {
-  if (!batch.hidden) batch.hidden = hide_removed_origins(batch.update);
-  const std::size_t end = batch.next + std::min(changes_max, batch.update.changes.size() - batch.next);
+  cluster::registration_update& update = batch.update.registrations;
+  if (!batch.hidden) batch.hidden = hide_removed_origins(update);
+  const std::size_t end = batch.next + std::min(changes_max, update.changes.size() - batch.next);
   while (batch.next < end) {
     // Free each change now. Freeing them all together would make the last call for this batch slow.
-    const gossip::change incoming = std::exchange(batch.update.changes[batch.next++], {});
+    const gossip::change incoming = std::exchange(update.changes[batch.next++], {});
     if (incoming.origin.node == own_name_ || std::ranges::contains(*batch.hidden, incoming.origin)) continue;
     known_origin& source = origin_of(incoming.origin);
     if (apply(any_key{incoming.key},
@@ -140,17 +143,22 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
       source.row_count += incoming.vanished ? 0 - std::size_t{1} : 1;  // -1 or +1
     }
   }
-  if (batch.next < batch.update.changes.size()) return false;
+  if (batch.next < update.changes.size()) return false;
   // Apply reachability last. The status `gone` takes a node out of the unreachable set. If that happened before the
   // node's rows were deleted, those rows would appear reachable in the meantime.
-  for (const reachability& change : batch.update.reachability_changes) set_reachability(change);
+  for (const auto& [node, state] : update.nodes) {
+    set_reachability(cluster::to_origin(node), state == cluster::registration_update::reach::unreachable);
+  }
+  // With `keep_majority`, this node's own actors are unreachable while it cannot confirm a majority.
+  if (update.serves) set_reachability(own_origin_->id, /*is_unreachable=*/!*update.serves);
   return true;
 }
 
-std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directory_update& update) {
+std::vector<gossip::origin_id> listing_table::hide_removed_origins(const cluster::registration_update& update) {
   std::map<gossip::origin_id, std::size_t> rows_lost;  // for each removed node: how many rows the update deletes
-  for (const reachability& change : update.reachability_changes) {
-    if (change.status == reachability::state::gone && origins_.contains(change.origin)) rows_lost[change.origin] = 0;
+  for (const auto& [node, state] : update.nodes) {
+    if (state != cluster::registration_update::reach::gone) continue;
+    if (const auto origin = cluster::to_origin(node); origins_.contains(origin)) rows_lost[origin] = 0;
   }
   std::vector<gossip::origin_id> out;
   if (rows_lost.empty()) return out;
@@ -200,12 +208,11 @@ void listing_table::end_hiding() {
   published_->set_unreachable(unreachable_);
 }
 
-void listing_table::set_reachability(const reachability& change) {
-  const bool is_own = change.origin.node == own_name_;
-  if (!is_own && change.status != reachability::state::unreachable && !origins_.contains(change.origin)) return;
-  const origin_ptr origin = is_own ? own_origin_ : origin_of(change.origin).record;
+void listing_table::set_reachability(const gossip::origin_id& id, bool is_unreachable) {
+  const bool is_own = id.node == own_name_;
+  if (!is_own && !is_unreachable && !origins_.contains(id)) return;
+  const origin_ptr origin = is_own ? own_origin_ : origin_of(id).record;
   const bool was_unreachable = unreachable_ && unreachable_->contains(origin);
-  const bool is_unreachable = change.status == reachability::state::unreachable;
   if (was_unreachable == is_unreachable) return;
   const boost::intrusive_ptr<unreachable_origins> next{new unreachable_origins};
   if (unreachable_) {
@@ -293,7 +300,8 @@ void listing_table::rebuild_some() {
   if (unreachable_ && !unreachable_->gone.empty()) end_hiding();
 }
 
-std::vector<listing_table::notice> listing_table::poll_notices() {
+std::vector<listing_table::notice> listing_table::poll_notices(
+    const std::function<void(const any_key&)>& on_published) {
   publish_reachability();
   pending_count_ = 0;
   std::vector<notice> out;
@@ -308,6 +316,7 @@ std::vector<listing_table::notice> listing_table::poll_notices() {
     row_count_ += after ? after->size() : 0;
     row_count_ -= before ? before->size() : 0;
     if (after != before) published_->put(key, after);
+    if (after != before && on_published) on_published(key);
     collect_notice(key, before, after, out);
   }
   rebuild_some();

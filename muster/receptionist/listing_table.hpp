@@ -3,6 +3,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,8 +16,8 @@
 #include "muster/base/strong.hpp"
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/ready.hpp"
-#include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/key_snapshot.hpp"
+#include "muster/receptionist/registration_store.hpp"
 #include "muster/receptionist/service_key.hpp"
 #include "muster/receptionist/snapshot_table.hpp"
 
@@ -72,16 +73,16 @@ class listing_table {
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
   /// Applies the changes in other nodes' registrations, and in any node's reachability. If a node was removed from the
   /// cluster, its rows are hidden immediately under all keys. Each `poll_notices` then deletes some of those rows.
-  void handle(directory_update update);
+  void handle(store_update update);
   /// An update that is applied over several calls of `handle_some`.
   struct pending_update {
-    directory_update update;
+    store_update update;
     std::size_t next{0};  ///< the index of the next change
     /// The removed nodes whose registrations the first call of `handle_some` took out of the listings all at once.
-    /// Their individual removals in `update.changes` are therefore skipped.
+    /// Their individual removals in `update.registrations.changes` are therefore skipped.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
-  /// Applies up to `changes_max` more changes of a directory update. Returns true when the whole update is applied. The
+  /// Applies up to `changes_max` more changes of a store update. Returns true when the whole update is applied. The
   /// table ignores `batch.update.refused`; the caller must withdraw those registrations.
   bool handle_some(pending_update& batch, std::size_t changes_max);
 
@@ -121,12 +122,15 @@ class listing_table {
   [[nodiscard]] bool has_changes() const noexcept {
     return !touched_keys_.empty() || reachability_changed_ || rebuild_scan_.has_value();
   }
+  /// True if the next `poll_notices` publishes the reachability of nodes, which may change the listing of any key.
+  [[nodiscard]] bool has_reachability_change() const noexcept { return reachability_changed_; }
   /// The number of changes since the last `poll_notices`.
   [[nodiscard]] std::size_t pending() const noexcept { return pending_count_; }
   /// The number of registrations in the published snapshots.
   [[nodiscard]] std::size_t row_count() const noexcept { return row_count_; }
-  /// Publishes the changes and returns the notices, in the order in which the keys first changed.
-  [[nodiscard]] std::vector<notice> poll_notices();
+  /// Publishes the changes and returns the notices, in the order in which the keys first changed. Calls
+  /// `on_published` for each key whose registrations have changed, once readers can see them.
+  [[nodiscard]] std::vector<notice> poll_notices(const std::function<void(const any_key&)>& on_published = {});
 
   [[nodiscard]] std::size_t subscription_count() const noexcept { return subscription_count_; }
   [[nodiscard]] std::size_t subscriber_count() const noexcept { return keys_by_subscriber_.size(); }
@@ -164,7 +168,7 @@ class listing_table {
   key_changes& touch(const any_key& key);
   /// Finds the nodes that `update` reports as `gone` and whose rows it removes completely. Hides their rows from all
   /// listings at once, and returns these nodes.
-  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
+  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const cluster::registration_update& update);
   void hide(const origin_ptr& origin);
   /// Clears the list of removed nodes whose rows are hidden from listings. Called once all those rows have been
   /// deleted.
@@ -172,7 +176,7 @@ class listing_table {
   [[nodiscard]] bool is_hidden(const origin_ptr& origin) const noexcept {
     return unreachable_ && unreachable_->is_gone(origin);
   }
-  void set_reachability(const reachability& change);
+  void set_reachability(const gossip::origin_id& id, bool is_unreachable);
   /// Publishes the set of unreachable nodes. The snapshots of subscribed keys are rebuilt in the same turn, the others
   /// later by `rebuild_some`. Until then, each lookup applies the new set to a copy of the old snapshot.
   void publish_reachability();

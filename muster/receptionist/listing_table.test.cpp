@@ -16,6 +16,12 @@
 namespace muster::receptionist {
 namespace {
 
+using reach = cluster::registration_update::reach;
+
+cluster::registration_update::reachability reach_of(std::string_view node, reach status) {
+  return {actor_node{std::string{node}, node_incarnation{1}}, status};
+}
+
 gossip::entry entry_of(std::string_view path, std::uint64_t incarnation = 1, std::string_view type = "t") {
   return {gossip::shared_text{path}, incarnation, gossip::shared_text{type}};
 }
@@ -39,10 +45,10 @@ class a_listing_table : public ::testing::Test {
     table_ = std::make_unique<listing_table>(limits, snapshots_, gossip::node_id{"own"}, nullptr);
   }
   void report_remote_change(std::string_view key, std::string_view node, std::string_view path, bool vanished = false) {
-    table_->handle({{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(path), vanished}}, {}, {}});
+    table_->handle({{.changes = {{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(path), vanished}}}});
   }
-  void set_reachability(std::string_view node, reachability::state status) {
-    table_->handle({{}, {{gossip::make_origin(node, 1), status}}, {}});
+  void set_reachability(std::string_view node, reach status) {
+    table_->handle({{.nodes = {reach_of(node, status)}}});
   }
   /// Ends the turn, which publishes the changes. Returns the subscriber ids and the listed paths of each notice.
   std::vector<std::pair<std::vector<std::uint64_t>, paths>> poll() {
@@ -120,7 +126,7 @@ TEST_F(a_listing_table, ignores_duplicates_and_removals_of_absent_rows) {
 }
 
 TEST_F(a_listing_table, ignores_news_about_its_own_node) {
-  table_->handle({{{api_.text(), gossip::make_origin("own", 7), entry_of("/a"), /*vanished=*/false}}, {}, {}});
+  table_->handle({{.changes = {{api_.text(), gossip::make_origin("own", 7), entry_of("/a"), /*vanished=*/false}}}});
   EXPECT_EQ(table_->current(api_), nullptr);
 }
 
@@ -131,12 +137,12 @@ TEST_F(a_listing_table, keeps_the_rows_of_an_unreachable_node_and_marks_them) {
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(any_key{"other"}, subscriber_id{2});
   (void)poll();
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   EXPECT_EQ(paths_of(table_->current(api_)), (paths{"n2/a?", "n3/b"}));
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/a?", "n3/b"}}})) << "keys without rows of that node cause no notice";
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   EXPECT_TRUE(poll().empty());
-  set_reachability("n2", reachability::state::reachable);
+  set_reachability("n2", reach::reachable);
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/a", "n3/b"}}}));
 }
 
@@ -144,14 +150,14 @@ TEST_F(a_listing_table, sends_no_notice_for_a_node_that_flaps_within_a_turn) {
   report_remote_change("api", "n2", "/a");
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   EXPECT_EQ(paths_of(table_->current(api_)), paths{"n2/a?"});
-  set_reachability("n2", reachability::state::reachable);
+  set_reachability("n2", reach::reachable);
   EXPECT_TRUE(poll().empty());
 }
 
 TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   (void)poll();
   report_remote_change("api", "n2", "/a");
   (void)poll();
@@ -168,7 +174,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   (void)table_->subscribe(keys[7], subscriber_id{1});
   (void)poll();
   const auto before = snapshots_->find(keys[3]);
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/a?"}}}));
   std::size_t rebuilt_count = 0;
   for (const auto& key : keys) {
@@ -190,11 +196,11 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
 TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_snapshots_are_rebuilt) {
   for (int i = 0; i < 20'000; ++i) report_remote_change(std::to_string(i), "n2", "/a");
   (void)poll();
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   (void)poll();
   for (int i = 0; i < 20'000; ++i) report_remote_change("later " + std::to_string(i), "n2", "/a");
   (void)poll();
-  set_reachability("n2", reachability::state::reachable);
+  set_reachability("n2", reach::reachable);
   while (table_->has_changes()) EXPECT_TRUE(poll().empty());
   for (int i = 0; i < 20'000; ++i) {
     ASSERT_EQ(paths_of(snapshots_->find(any_key{std::to_string(i)})), paths{"n2/a"});
@@ -208,12 +214,11 @@ TEST_F(a_listing_table, drops_all_rows_of_a_removed_node_in_one_notice) {
   (void)table_->add_own(api_, entry_of("/c"));
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   (void)poll();
-  table_->handle({{{api_.text(), gossip::make_origin("n2", 1), entry_of("/a"), /*vanished=*/true},
-                   {api_.text(), gossip::make_origin("n2", 1), entry_of("/b"), /*vanished=*/true}},
-                  {{gossip::make_origin("n2", 1), reachability::state::gone}},
-                  {}});
+  table_->handle({{.changes = {{api_.text(), gossip::make_origin("n2", 1), entry_of("/a"), /*vanished=*/true},
+                               {api_.text(), gossip::make_origin("n2", 1), entry_of("/b"), /*vanished=*/true}},
+                   .nodes = {reach_of("n2", reach::gone)}}});
   EXPECT_EQ(poll(), (notices{{{1}, {"own/c"}}}));
 }
 
@@ -229,17 +234,17 @@ class removal_of_a_large_node : public a_listing_table {
     (void)table_->poll_notices();
   }
   static any_key key(std::size_t number) { return any_key{"k" + std::to_string(number)}; }
-  static directory_update changes(std::string_view node, std::uint64_t incarnation, bool vanished) {
-    directory_update out;
+  static store_update changes(std::string_view node, std::uint64_t incarnation, bool vanished) {
+    store_update out;
     for (std::size_t i = 0; i < key_count * 2; ++i) {
-      out.changes.push_back(
+      out.registrations.changes.push_back(
           {key(i / 2).text(), gossip::make_origin(node, incarnation), entry_of("/a", i + 1), vanished});
     }
     return out;
   }
-  static directory_update removal() {
-    directory_update out = changes("n2", /*incarnation=*/1, /*vanished=*/true);
-    out.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::gone});
+  static store_update removal() {
+    store_update out = changes("n2", /*incarnation=*/1, /*vanished=*/true);
+    out.registrations.nodes.push_back(reach_of("n2", reach::gone));
     return out;
   }
   static notices sorted(notices listings) {
@@ -294,7 +299,7 @@ TEST_F(removal_of_a_large_node, does_not_affect_the_same_incarnation_when_it_rej
   EXPECT_EQ(poll(), (notices{{{1}, {}}}));
   report_remote_change("k2", "n2", "/again");
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
-  set_reachability("n2", reachability::state::unreachable);
+  set_reachability("n2", reach::unreachable);
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again?"}}}));
   (void)turns_until_done();
   EXPECT_EQ(visible_key_count(), 2U);
@@ -312,9 +317,9 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
 TEST_F(removal_of_a_large_node, deletes_only_the_vanished_rows_if_the_node_rejoins_in_the_same_update) {
   // The update reports n2 as gone, but keeps its rows under k1 and adds one under k2. The added row tells the table
   // that n2 has rejoined.
-  directory_update update = removal();
-  std::erase_if(update.changes, [](const gossip::change& change) { return change.key == key(1).text(); });
-  update.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), /*vanished=*/false});
+  store_update update = removal();
+  std::erase_if(update.registrations.changes, [](const gossip::change& change) { return change.key == key(1).text(); });
+  update.registrations.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), /*vanished=*/false});
   table_->handle(std::move(update));
   EXPECT_EQ(sorted(poll()), (notices{{{1}, {"n2/new"}}, {{1}, {"n3/stays"}}}));
   EXPECT_EQ(visible_key_count(), 3U);
@@ -324,10 +329,10 @@ TEST_F(removal_of_a_large_node, deletes_only_the_vanished_rows_if_the_node_rejoi
 TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
   listing_table::pending_update batch{{}};
   for (int i = 0; i < 10; ++i) {
-    batch.update.changes.push_back(
+    batch.update.registrations.changes.push_back(
         {api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), /*vanished=*/false});
   }
-  batch.update.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::unreachable});
+  batch.update.registrations.nodes.push_back(reach_of("n2", reach::unreachable));
   EXPECT_FALSE(table_->handle_some(batch, /*changes_max=*/4));
   EXPECT_EQ(table_->current(api_)->size(), 4U);
   EXPECT_FALSE(table_->handle_some(batch, /*changes_max=*/4));
@@ -463,8 +468,8 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
                                             : table.add_own(any_key{key}, entry_of(row_path));
             RC_ASSERT(changed == (model[key].contains(node + row_path) == is_removal));
           } else {
-            table.handle(
-                {{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(row_path), is_removal}}, {}, {}});
+            table.handle({{.changes = {
+                {gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(row_path), is_removal}}}});
           }
           is_removal ? (void)model[key].erase(node + row_path) : (void)model[key].insert(node + row_path);
         }
@@ -474,10 +479,7 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
         if (node == "own") break;
         const bool is_down = random.chance(1, 2);
         is_down ? (void)unreachable.insert(node) : (void)unreachable.erase(node);
-        table.handle({{},
-                      {{gossip::make_origin(node, 1),
-                        is_down ? reachability::state::unreachable : reachability::state::reachable}},
-                      {}});
+        table.handle({{.nodes = {reach_of(node, is_down ? reach::unreachable : reach::reachable)}}});
         break;
       }
       case 4: {

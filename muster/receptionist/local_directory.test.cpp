@@ -1,4 +1,4 @@
-#include "muster/receptionist/local_directory.hpp"
+#include "muster/receptionist/local_store.hpp"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ gossip::entry entry_of_actor(std::string_view path) {
 gossip::shared_text text_of(std::string_view text) { return gossip::shared_text{text}; }
 
 TEST(local_directory, enforces_the_limits_that_a_node_has_in_a_cluster) {
-  const auto local = local_directory::make({.registrations_per_origin_max = 2, .key_bytes_max = 10}, "alone").value();
+  const auto local = local_store::make({.registrations_per_origin_max = 2, .key_bytes_max = 10}, "alone").value();
   EXPECT_EQ(local->add(text_of(""), entry_of_actor("/user/a")).error().code, errc::invalid_argument);
   EXPECT_EQ(local->add(text_of("a key too long"), entry_of_actor("/user/a")).error().message,
             "the key of a registration has 14 bytes; at most 10 are allowed");
@@ -26,7 +26,7 @@ TEST(local_directory, enforces_the_limits_that_a_node_has_in_a_cluster) {
 }
 
 TEST(local_directory, refuses_a_name_that_no_node_may_have) {
-  EXPECT_EQ(local_directory::make({}, std::string(300, 'n')).error().message,
+  EXPECT_EQ(local_store::make({}, std::string(300, 'n')).error().message,
             "the node's name has 300 bytes; it must have 1 to 255");
 }
 

@@ -55,7 +55,7 @@ class message_of_a_service_key : public ::testing::Test {
   }
 
   test_system env_;
-  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
+  std::shared_ptr<fake_store> cluster_{std::make_shared<fake_store>()};
   handle receptionist_{start(env_.system, cluster_)};
   std::shared_ptr<recording_route> route_{std::make_shared<recording_route>()};
 

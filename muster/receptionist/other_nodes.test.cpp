@@ -24,7 +24,7 @@ struct unnamed_message {};
 class other_nodes : public ::testing::Test {
  protected:
   test_system env_;
-  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
+  std::shared_ptr<fake_store> cluster_{std::make_shared<fake_store>()};
   handle receptionist_{start(env_.system, cluster_)};
   probe<subscriber_message> subscriber_{env_.system, {.name = "subscriber"}};
   probe<api_message> api_{env_.system, {.name = "api"}};
@@ -65,16 +65,16 @@ TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not
   cluster_->report("api-service", "n2", "/user/x");
   env_.run();
   (void)subscriber_.take();
-  cluster_->report("n2", reachability::state::unreachable);
+  cluster_->report("n2", reach::unreachable);
   env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
   const auto update = std::get<listing<api_message>>(subscriber_.take()[0]);
   EXPECT_EQ(paths_of(update.refs), paths{"/user/api"});
   EXPECT_EQ(paths_of(update.all_refs), (paths{"n2/user/x", "/user/api"}));
-  cluster_->report("n2", reachability::state::unreachable);
+  cluster_->report("n2", reach::unreachable);
   env_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
-  cluster_->report("n2", reachability::state::reachable);
+  cluster_->report("n2", reach::reachable);
   env_.run();
   EXPECT_EQ(current_listing().refs.size(), 2U);
   EXPECT_EQ(subscriber_.messages().size(), 1U);
@@ -86,8 +86,8 @@ TEST_F(other_nodes, that_become_unreachable_and_reachable_before_the_receptionis
   env_.run();
   (void)subscriber_.take();
   for (int i = 0; i < 100; ++i) {
-    cluster_->report("n2", reachability::state::unreachable);
-    cluster_->report("n2", reachability::state::reachable);
+    cluster_->report("n2", reach::unreachable);
+    cluster_->report("n2", reach::reachable);
   }
   env_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
@@ -100,7 +100,7 @@ TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
   env_.run();
   (void)subscriber_.take();
   cluster_->report("api-service", "n2", "/user/x", /*vanished=*/true);
-  cluster_->report("n2", reachability::state::gone);
+  cluster_->report("n2", reach::gone);
   env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.messages()[0]).all_refs), paths{"/user/api"});
@@ -109,12 +109,12 @@ TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
 TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   constexpr int key_count = 10'000;
   const auto make_update = [](bool vanished) {
-    directory_update out;
+    store_update out;
     for (int i = 0; i < key_count; ++i) {
-      out.changes.push_back({gossip::shared_text{fmt::format("k{}", i)},
-                             gossip::make_origin("n2", 1),
-                             {gossip::shared_text{"/user/x"}, /*incarnation=*/5, gossip::shared_text{"test.api"}},
-                             vanished});
+      out.registrations.changes.push_back({gossip::shared_text{fmt::format("k{}", i)},
+                                  gossip::make_origin("n2", 1),
+                                  {gossip::shared_text{"/user/x"}, /*incarnation=*/5, gossip::shared_text{"test.api"}},
+                                  vanished});
     }
     return out;
   };
@@ -186,11 +186,11 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   EXPECT_EQ(take_counts(), counts(1, 1));
   cluster_->report("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
   EXPECT_EQ(take_counts(), counts(0, 1)) << "a remote registration of another type";
-  cluster_->report("n2", reachability::state::unreachable);
+  cluster_->report("n2", reach::unreachable);
   EXPECT_EQ(take_counts(), counts(0, 1)) << "an actor of another type becomes unreachable";
   cluster_->report("api-service", "n3", "/user/y");
   EXPECT_EQ(take_counts(), counts(1, 1));
-  cluster_->report("n3", reachability::state::unreachable);
+  cluster_->report("n3", reach::unreachable);
   EXPECT_EQ(take_counts(), counts(1, 1)) << "an actor of the subscribed type becomes unreachable";
   receptionist_.tell(deregister{api_key, other_type_actor});
   receptionist_.tell(deregister{api_key, api_.ref()});
@@ -205,9 +205,9 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
 // A listing builds its refs on first access. The subscriber never accesses them, so each change should be cheap.
 TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unread_listings_expensive) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  directory_update update;
+  store_update update;
   for (int i = 0; i < 20'000; ++i) {
-    update.changes.push_back(
+    update.registrations.changes.push_back(
         {gossip::shared_text{"api-service"},
          gossip::make_origin("n2", 1),
          {gossip::shared_text{fmt::format("/user/{}", i)}, /*incarnation=*/5, gossip::shared_text{"test.api"}},
@@ -265,7 +265,7 @@ TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds
   (void)subscriber_.take();
   const gossip::entry entry{gossip::shared_text{"/user/api"}, api_.ref().address().incarnation.value(),
                             gossip::shared_text{api_message::message_name}};
-  cluster_->report({{}, {}, /*refused=*/{{{api_key.text(), entry}, "the cluster has too many registrations"}}});
+  cluster_->report({.refused = {{{api_key.text(), entry}, "the cluster has too many registrations"}}});
   env_.run();
   EXPECT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_TRUE(current_listing().refs.empty());
@@ -305,7 +305,7 @@ TEST_F(other_nodes, are_ignored_after_the_receptionist_has_stopped) {
 RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t seed)) {
   test_system env{"test", seed};
   prng random{seed};
-  const auto cluster = std::make_shared<fake_directory>();
+  const auto cluster = std::make_shared<fake_store>();
   const auto receptionist = start(env.system, cluster, options{}.max_subscribers_per_key(2).max_subscribers_total(3));
   env.run();
   std::vector<std::unique_ptr<probe<api_message>>> actors;
@@ -380,10 +380,10 @@ TEST_F(other_nodes, cause_a_listing_if_an_actor_is_replaced_by_one_that_differs_
 }
 
 TEST(a_directory, that_throws_a_non_standard_exception_is_logged_and_loses_no_registration) {
-  struct throwing_directory final : directory {
+  struct throwing_directory final : registration_store {
     [[nodiscard]] gossip::node_id self() const override { return gossip::node_id{"test"}; }
     [[nodiscard]] bool is_shared() const noexcept override { return true; }
-    void attach(std::function<void(directory_update)>) override {}
+    void attach(std::function<void(store_update)>) override {}
     void detach() override {}
     [[nodiscard]] result<void> add(const gossip::shared_text&, const gossip::entry&) override { return {}; }
     void remove(const gossip::shared_text&, const gossip::entry&) override {}
@@ -399,19 +399,19 @@ TEST(a_directory, that_throws_a_non_standard_exception_is_logged_and_loses_no_re
 }
 
 TEST_F(other_nodes, get_an_early_message_after_the_codec_of_a_broadcast_has_thrown_to_its_sender) {
-  struct gathering_target final : early_messages::target {
-    explicit gathering_target(any_ref only)
+  struct syncing_target final : early_messages::target {
+    explicit syncing_target(any_ref only)
         : target{any_key{"early"}, actor_kernel::type_of<api_message>}, receiver{std::move(only)} {}
-    [[nodiscard]] bool is_gathering() const override { return true; }
+    [[nodiscard]] bool is_syncing() const override { return true; }
     [[nodiscard]] std::vector<any_ref> receivers() const override { return {receiver}; }
     void publish_unrouted() const override { ADD_FAILURE() << "no message is a dead letter"; }
     any_ref receiver;
   };
   early_messages& early = receptionist_.early();
   const auto fail_to_encode = [](const any_ref&) -> bool { throw std::runtime_error{"bad message"}; };
-  EXPECT_THROW(early.send_to_all(std::make_unique<gathering_target>(api_.ref()), fail_to_encode), std::runtime_error);
+  EXPECT_THROW(early.send_to_all(std::make_unique<syncing_target>(api_.ref()), fail_to_encode), std::runtime_error);
   early.keep_for_one(
-      std::make_unique<gathering_target>(api_.ref()), [to = api_.ref()] { to.tell(api_message{}); },
+      std::make_unique<syncing_target>(api_.ref()), [to = api_.ref()] { to.tell(api_message{}); },
       early_messages::if_none::waits);
   env_.advance(early_messages::wait_max);
   EXPECT_EQ(api_.messages().size(), 1U);

@@ -5,8 +5,8 @@
 
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/receptionist/cluster_directory.hpp"
-#include "muster/receptionist/local_directory.hpp"
+#include "muster/receptionist/cluster_store.hpp"
+#include "muster/receptionist/local_store.hpp"
 #include "muster/receptionist/receptionist_actor.hpp"
 
 namespace muster::receptionist {
@@ -26,14 +26,14 @@ actor_kernel::guarded<running_map>& running_receptionists() {
 }
 
 result<handle> existing_handle(const std::shared_ptr<shared_state>& state, const actor_ref<message>& target,
-                               const actor_system& system, const directory* requested_directory) {
-  if (requested_directory != nullptr && state->is_local) {
+                               const actor_system& system, const registration_store* requested_store) {
+  if (requested_store != nullptr && state->is_local) {
     return fail(errc::conflict,
                 "the receptionist of '{}' was started for this node alone and cannot join a cluster now: start it with "
                 "the cluster first",
                 system.name());
   }
-  if (requested_directory != nullptr && !requested_directory->is_same(*state->directory)) {
+  if (requested_store != nullptr && !requested_store->is_same(*state->store)) {
     return fail(
         errc::conflict,
         "the receptionist of '{}' is already running with a different cluster node; pass the same cluster node to "
@@ -43,8 +43,8 @@ result<handle> existing_handle(const std::shared_ptr<shared_state>& state, const
   return handle{state, target};
 }
 
-result<handle> start_new(actor_system& system, std::shared_ptr<directory> registrations, const settings& requested,
-                         std::weak_ptr<shared_state>& instance) {
+result<handle> start_new(actor_system& system, std::shared_ptr<registration_store> registrations,
+                         const settings& requested, std::weak_ptr<shared_state>& instance) {
   auto state = std::make_shared<shared_state>();
   state->settings = requested;
   state->is_local = registrations == nullptr;
@@ -54,7 +54,7 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
     gossip::options gossip_options;
     gossip_options.gossip_interval = requested.gossip_interval;
     gossip_options.forgotten_horizon = std::max(gossip_options.forgotten_horizon, 10 * requested.gossip_interval);
-    auto local = local_directory::make(gossip_options, system.node().name);
+    auto local = local_store::make(gossip_options, system.node().name);
     if (!local) return fail(std::move(local).error());
     registrations = *std::move(local);
   } else if (requested.gossip_interval != registrations->gossip_interval()) {
@@ -62,8 +62,8 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
       return fail(std::move(applied).error());
     }
   }
-  state->directory = std::move(registrations);
-  state->views = std::make_unique<view_table>(*state->directory);
+  state->store = std::move(registrations);
+  state->views = std::make_unique<view_table>(*state->store);
   state->early = std::make_shared<early_messages>(system.kernel());
   state->resolver = std::make_shared<row_resolver>(system.kernel());
   state->snapshots = std::make_shared<snapshot_table>();
@@ -103,7 +103,7 @@ void handle::find_complete(const any_key& key, duration timeout,
         if (found && found->is_complete()) return on_done(found);
         on_done(fail(found ? errc::unavailable : found.error().code,
                      "this node does not know which actors are registered under '{}', because {}", key.id(),
-                     state->directory->why_incomplete()));
+                     state->store->why_incomplete()));
       });
 }
 
@@ -114,9 +114,7 @@ std::future<result<any_listing>> handle::find_complete(const any_key& key, any_d
   return future;
 }
 
-bool handle::is_gathering(const any_key& key) const {
-  return shared_->views->of(key) == cluster::view_state::gathering;
-}
+bool handle::is_syncing(const any_key& key) const { return shared_->views->of(key) == cluster::view_state::gathering; }
 
 bool handle::is_complete(const any_key& key) const { return shared_->views->is_complete(key); }
 
@@ -126,7 +124,7 @@ early_messages& handle::early() const noexcept { return *shared_->early; }
 
 error handle::no_actor_error(const any_key& key) const {
   std::string text = fmt::format("no reachable actor is registered under '{}'", key.id());
-  if (!shared_->views->is_complete(key)) text += ", as far as this node knows: " + shared_->directory->why_incomplete();
+  if (!shared_->views->is_complete(key)) text += ", as far as this node knows: " + shared_->store->why_incomplete();
   return {errc::unavailable, std::move(text)};
 }
 
@@ -153,7 +151,8 @@ counters handle::counters() const {
           .failures = read(from.failures)};
 }
 
-result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested) {
+result<handle> try_start(actor_system& system, std::shared_ptr<registration_store> registrations,
+                         const options& requested) {
   const auto settings =
       requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
@@ -185,15 +184,16 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
 result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node,
                          const options& requested) {
   if (cluster_node == nullptr) return try_start(system, nullptr, requested);
-  return try_start(system, std::shared_ptr<directory>{std::make_shared<cluster_directory>(cluster_node)}, requested);
+  return try_start(system, std::shared_ptr<registration_store>{std::make_shared<cluster_store>(cluster_node)},
+                   requested);
 }
 
 result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested) {
-  return try_start(system, std::shared_ptr<directory>{}, requested);
+  return try_start(system, std::shared_ptr<registration_store>{}, requested);
 }
 
 handle start(actor_system& system, std::nullptr_t, const options& requested) {
-  return start(system, std::shared_ptr<directory>{}, requested);
+  return start(system, std::shared_ptr<registration_store>{}, requested);
 }
 
 handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const options& requested) {
@@ -202,7 +202,7 @@ handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster
   return *std::move(started);
 }
 
-handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested) {
+handle start(actor_system& system, std::shared_ptr<registration_store> registrations, const options& requested) {
   auto started = try_start(system, std::move(registrations), requested);
   if (!started) throw refused{std::move(started).error()};
   return *std::move(started);

@@ -18,7 +18,7 @@ class node;
 
 namespace muster::receptionist {
 
-class directory;
+class registration_store;
 class early_messages;
 struct shared_state;
 
@@ -65,7 +65,7 @@ class handle {
   void publish_unrouted(const actor_kernel::message_type& type) const;
   /// For routers: true while this node is still fetching the key's registrations from the cluster. Meanwhile, routers
   /// buffer their messages in `early()`.
-  [[nodiscard]] bool is_gathering(const any_key& key) const;
+  [[nodiscard]] bool is_syncing(const any_key& key) const;
   [[nodiscard]] bool is_complete(const any_key& key) const;
   [[nodiscard]] early_messages& early() const noexcept;
   /// For routers: the error to return when no reachable actor is registered under the key.
@@ -101,14 +101,14 @@ class handle {
 /// - `unavailable`: the system is stopping.
 [[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node,
                                        const options& requested = {});
-/// This overload keeps the registrations in a custom `directory`, for example a fake cluster in a test.
-[[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations,
+/// This overload keeps the registrations in a custom `registration_store`, for example a fake cluster in a test.
+[[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<registration_store> registrations,
                                        const options& requested = {});
 [[nodiscard]] result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {});
 
 /// The `start` functions are like `try_start`, but throw `muster::refused` instead of returning an error.
 handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const options& requested = {});
-handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested = {});
+handle start(actor_system& system, std::shared_ptr<registration_store> registrations, const options& requested = {});
 handle start(actor_system& system, std::nullptr_t, const options& requested = {});
 
 /// Internal: returns the system's receptionist, and throws `refused` if none is running.

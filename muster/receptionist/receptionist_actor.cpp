@@ -12,7 +12,7 @@ namespace muster::receptionist {
 namespace {
 
 /// The number of changes after which a turn ends even if more messages are queued. This bounds the delay of
-/// acknowledgements, which are sent at the end of a turn. A larger `directory_update` is applied in pieces of this
+/// acknowledgements, which are sent at the end of a turn. A larger `store_update` is applied in pieces of this
 /// size.
 constexpr std::size_t turn_changes_max = 1024;
 /// The upper limit on changes per turn in a large table. Publishing the listings at the end of a turn costs more as the
@@ -23,7 +23,7 @@ constexpr std::size_t waiting_finds_max = 10'000;
 void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
 
 /// Records the actor's metrics under this key. An actor with several keys is measured under the first one.
-void measure_as_service(actor_kernel::endpoint& target, std::string_view key) {
+void measure_as_service(actor_kernel::ref_target& target, std::string_view key) {
   const auto owner = target.path().starts_with("/user/") ? target.mailbox_owner() : nullptr;
   if (!owner) return;
   auto& actor = static_cast<actor_kernel::cell&>(*owner);
@@ -37,7 +37,7 @@ receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> state)
     : shared_{std::move(state)},
       table_{{shared_->settings.max_subscribers_per_key, shared_->settings.max_subscribers_total},
              shared_->snapshots,
-             shared_->directory->self(),
+             shared_->store->self(),
              shared_->resolver} {}
 
 template <typename Function>
@@ -61,13 +61,13 @@ void receptionist_actor::catch_and_log(context& self, std::string_view activity,
 }
 
 void receptionist_actor::on_start(context& self) {
-  shared_->directory->attach(
-      [to = actor_ref<directory_update>{self.self()}](directory_update update) { to.tell(std::move(update)); });
+  shared_->store->attach(
+      [to = actor_ref<store_update>{self.self()}](store_update update) { to.tell(std::move(update)); });
 }
 
 void receptionist_actor::on_stop(context& self) {
   catch_and_log(self, "stop", [&] { end_turn(self); });
-  catch_and_log(self, "stop", [&] { shared_->directory->detach(); });
+  catch_and_log(self, "stop", [&] { shared_->store->detach(); });
 }
 
 void receptionist_actor::receive(context& self, message incoming) {
@@ -103,11 +103,18 @@ void receptionist_actor::take_next_turn(context& self) {
   self.self().tell(continue_job{});
 }
 
-void receptionist_actor::end_turn(context& self, const directory_update* update) {
-  catch_and_log(self, "telling other nodes", [&] { shared_->directory->commit(); });
-  if (update != nullptr) shared_->views->lower(*update);
-  const auto notices = table_.poll_notices();
-  if (update != nullptr) shared_->views->raise(*update);
+void receptionist_actor::end_turn(context& self, const cluster::registration_update* cluster_update) {
+  catch_and_log(self, "telling other nodes", [&] { shared_->store->commit(); });
+  if (cluster_update != nullptr) shared_->views->lower(*cluster_update);
+  actor_kernel::wait_table& waits = shared_->resolver->system()->waits;
+  const bool concerns_all_keys =
+      table_.has_reachability_change() || (cluster_update != nullptr && cluster_update->view);
+  const auto notices = table_.poll_notices([&](const any_key& key) { waits.wake_each(key.hash()); });
+  if (cluster_update != nullptr) {
+    shared_->views->raise(*cluster_update);
+    for (const auto& followed : cluster_update->followed_keys) waits.wake_each(any_key{followed.first}.hash());
+  }
+  if (concerns_all_keys) waits.wake_each();
   const std::vector<answer> answers = std::exchange(answers_, {});
   // Reserve space, because the next turn probably has a similar number of answers.
   answers_.reserve(std::min<std::size_t>(answers.size(), 64));
@@ -149,7 +156,7 @@ void receptionist_actor::handle(context& self, continue_job&) {
   take_next_turn(self);
 }
 
-void receptionist_actor::handle(context& self, directory_update& update) {
+void receptionist_actor::handle(context& self, store_update& update) {
   const bool is_next_in_line = pending_updates_.empty();
   pending_updates_.push_back({std::move(update)});
   // Apply the update without ending the turn, so that a subscriber gets one listing for several small updates.
@@ -177,7 +184,7 @@ void receptionist_actor::process_backlog(context& self, std::size_t changes_max)
   }
 }
 
-void receptionist_actor::finish_update(context& self, const directory_update& update) {
+void receptionist_actor::finish_update(context& self, const store_update& update) {
   for (const late_refusal& rejected : update.refused) {
     if (!table_.remove_own(any_key{rejected.registration.key}, rejected.registration.entry)) continue;
     increment(shared_->counters.refused);
@@ -190,17 +197,18 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                          "the cluster node rejected a registration, so the actor is no longer listed; fix the problem "
                          "that the field `cause` describes, and register the actor again"));
   }
+  const cluster::registration_update& cluster_update = update.registrations;
   // Restore the local registrations after a rejoin, unless an earlier `register_` has already called `reopen` and so
   // cleared `closed_reason_`. A second `reopen` would lose the removals that are not committed yet.
-  if (update.reopened && !closed_reason_.empty()) reopen(self);
-  if (update.closed) close(*update.closed);
-  if (!update.view && update.followed_keys.empty()) return;
-  end_turn(self, &update);
-  if (update.view == cluster::view_state::complete) shared_->directory->handle_complete_view();
+  if (cluster_update.reopened && !closed_reason_.empty()) reopen(self);
+  if (cluster_update.closed) close(*cluster_update.closed);
+  if (!cluster_update.view && cluster_update.followed_keys.empty()) return;
+  end_turn(self, &cluster_update);
+  if (cluster_update.view == cluster::view_state::complete) shared_->store->handle_complete_view();
   report_views(self);
 }
 
-void receptionist_actor::close(const directory_update::closing& closing) {
+void receptionist_actor::close(const cluster::registration_update::closing& closing) {
   closed_reason_ = closing.reason;
   // Take the local registrations out of the listings only if the node was forced out of its cluster (`is_failure`).
   // Keep them in `withheld_`, so that a rejoin can restore them.
@@ -213,7 +221,7 @@ void receptionist_actor::close(const directory_update::closing& closing) {
 
 void receptionist_actor::reopen(context& self) {
   closed_reason_.clear();
-  shared_->directory->forget_own();
+  shared_->store->forget_own();
   for (const gossip::registration& registration : std::exchange(withheld_, {})) {
     // Restore the registration only if its actor is still running.
     if (shared_->resolver->system()->find(registration.entry.path.view(),
@@ -222,13 +230,13 @@ void receptionist_actor::reopen(context& self) {
     }
   }
   for (const gossip::registration& registration : table_.own_registrations()) {
-    if (const auto added = shared_->directory->add(registration.key, registration.entry); !added) {
+    if (const auto added = shared_->store->add(registration.key, registration.entry); !added) {
       finish_update(self, {.refused = {{registration, added.error().message}}});
     }
   }
   // Send the restored registrations to the cluster now. `end_turn` would do so too, but may not run if no listing has
   // changed.
-  shared_->directory->commit();
+  shared_->store->commit();
 }
 
 // --- registrations ---
@@ -269,7 +277,7 @@ void receptionist_actor::handle(context& self, register_& command) {
     return refuse(self, command, refusal::closed,
                   fmt::format("a guest cannot register an actor under '{}'; only a member can", command.key));
   }
-  if (!closed_reason_.empty() && shared_->directory->is_open()) reopen(self);
+  if (!closed_reason_.empty() && shared_->store->is_open()) reopen(self);
   if (!closed_reason_.empty()) {
     return refuse(
         self, command, refusal::closed,
@@ -277,10 +285,10 @@ void receptionist_actor::handle(context& self, register_& command) {
   }
   gossip::entry entry = entry_of(command.ref, command.type->name);
   if (!table_.has_own(command.key, entry)) {
-    if (const auto added = shared_->directory->add(command.key.text(), entry); !added) {
+    if (const auto added = shared_->store->add(command.key.text(), entry); !added) {
       return refuse(self, command, refusal::over_bound, added.error().message);
     }
-    if (entry.type.empty() && shared_->directory->is_shared()) warn_of_unnamed_type(self, command);
+    if (entry.type.empty() && shared_->store->is_shared()) warn_of_unnamed_type(self, command);
     table_.add_own_unchecked(command.key, std::move(entry));
     measure_as_service(*target, command.key.id());
     increment(shared_->counters.registered);
@@ -340,7 +348,7 @@ void receptionist_actor::withdraw(const any_key& key, const any_ref& ref) {
            registration.entry.path == path;
   });
   for (gossip::entry& entry : table_.own_entries(key, path, target->incarnation().value())) {
-    shared_->directory->remove(key.text(), entry);
+    shared_->store->remove(key.text(), entry);
     table_.remove_own_unchecked(key, std::move(entry));
     increment(shared_->counters.deregistered);
   }

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "muster/actor/actor.hpp"
-#include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/listing_table.hpp"
 #include "muster/receptionist/messages.hpp"
+#include "muster/receptionist/registration_store.hpp"
 #include "muster/receptionist/shared_state.hpp"
 
 namespace muster::receptionist {
@@ -27,16 +27,17 @@ struct continue_job {
   static constexpr bool may_run_inline = true;
 };
 
-using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_update, continue_job>;
+using message = std::variant<register_, deregister, find, subscribe, unsubscribe, store_update, continue_job>;
 
 /// The actor at /system/cluster/receptionist. It keeps registrations and subscriptions in a `listing_table`. It sends
-/// local registrations to other nodes through a `directory`, which reports remote ones in `directory_update` messages.
+/// local registrations to other nodes through a `registration_store`, which reports remote ones in `store_update`
+/// messages.
 ///
 /// The receptionist handles several messages in one *turn*. At the end of a turn it commits local changes to the
-/// directory, makes the changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So
+/// store, makes the changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So
 /// once a caller has received `registered`, every local query finds the registered actor.
 ///
-/// Two jobs can be too large for one turn: applying a `directory_update`, and removing the registrations of a stopped
+/// Two jobs can be too large for one turn: applying a `store_update`, and removing the registrations of a stopped
 /// actor. These jobs wait in a *backlog*, which the receptionist processes in pieces between other messages.
 ///
 /// An exception while handling a message is logged and counted, and the actor continues.
@@ -70,29 +71,29 @@ class receptionist_actor final : public actor<message> {
   void handle(context& self, find& command);
   void handle(context& self, subscribe& command);
   void handle(context& self, unsubscribe& command);
-  void handle(context& self, directory_update& update);
+  void handle(context& self, store_update& update);
   void handle(context& self, continue_job& signal);
 
   void refuse(context& self, const register_& command, refusal reason, std::string explanation);
   void reject(context& self, const subscribe& command, listing_table::outcome outcome);
   /// Removes all registrations of one actor under a key.
   void withdraw(const any_key& key, const any_ref& ref);
-  /// Passes local changes to the directory, makes all changes visible to `lookup`, and then sends acknowledgements and
-  /// listings. If `update` is not null, it says which listings are now complete, and its changes must already be
-  /// applied.
-  void end_turn(context& self, const directory_update* update = nullptr);
+  /// Passes local changes to the store, makes all changes visible to `lookup`, and then sends acknowledgements and
+  /// listings. If `cluster_update` is not null, it says which listings are now complete, and its changes must already
+  /// be applied.
+  void end_turn(context& self, const cluster::registration_update* cluster_update = nullptr);
   /// Notifies the subscribers whose listings have become complete, and answers the `find::when_complete` requests that
   /// no longer need to wait.
   void report_views(context& self);
-  /// Calls `end_turn`, then processes the next part of the queued work (directory updates, and deregistrations of
+  /// Calls `end_turn`, then processes the next part of the queued work (store updates, and deregistrations of
   /// stopped actors). Schedules another turn if work remains.
   void take_next_turn(context& self);
-  /// Applies up to `changes_max` changes of the queued work: directory updates, and deregistrations of stopped actors.
+  /// Applies up to `changes_max` changes of the queued work: store updates, and deregistrations of stopped actors.
   void process_backlog(context& self, std::size_t changes_max);
-  void finish_update(context& self, const directory_update& update);
+  void finish_update(context& self, const store_update& update);
   /// Starts rejecting new registrations. Called when the node has left its cluster or was removed.
-  void close(const directory_update::closing& closing);
-  /// Called when the node has rejoined. Adds the local registrations to the directory again.
+  void close(const cluster::registration_update::closing& closing);
+  /// Called when the node has rejoined. Adds the local registrations to the store again.
   void reopen(context& self);
   /// Ends the turn now if many changes have accumulated. Otherwise the turn ends when the mailbox is empty.
   void schedule_turn_end(context& self);
@@ -119,7 +120,7 @@ class receptionist_actor final : public actor<message> {
   std::uint64_t last_id_{0};
   std::vector<answer> answers_;
   std::vector<find> waiting_finds_;
-  /// The backlog of work, oldest first: directory updates to apply, and stopped actors to deregister from their keys.
+  /// The backlog of work, oldest first: store updates to apply, and stopped actors to deregister from their keys.
   std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool is_continue_queued_{false};

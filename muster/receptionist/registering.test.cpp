@@ -10,7 +10,7 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 #include "muster/receptionist/test_receptionist.hpp"
 #include "tests/support/sanitized.hpp"
 
@@ -73,20 +73,20 @@ using acknowledgement = std::variant<registered, deregistered>;
 /// A recipient that calls `on_tell` inside each `tell`, so that a test sees the state at the moment an acknowledgement
 /// is sent. A real actor would run too late for that, only after the receptionist has returned. The class derives from
 /// `stopped_target` only to inherit the remaining virtual functions of `endpoint`.
-class callback_endpoint final : public actor_kernel::stopped_target {
+class callback_target final : public actor_kernel::stopped_target {
  public:
-  callback_endpoint(const actor_system& owner, std::function<void()> on_tell)
+  callback_target(const actor_system& owner, std::function<void()> on_tell)
       : stopped_target{owner.kernel(), {owner.node(), "/user/looking", actor_incarnation{1'000'000}}},
         on_tell_{std::move(on_tell)} {}
 
   template <typename A>
-  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&&, actor_kernel::send_mode) {
-    static_cast<callback_endpoint&>(to).on_tell_();
+  static actor_kernel::tell_outcome accept(actor_kernel::ref_target& to, A&&, actor_kernel::send_mode) {
+    static_cast<callback_target&>(to).on_tell_();
     return actor_kernel::tell_outcome::accepted;
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
       const actor_kernel::message_type& type) const noexcept override {
-    return actor_kernel::select_acceptor<acknowledgement, callback_endpoint>(type);
+    return actor_kernel::select_acceptor<acknowledgement, callback_target>(type);
   }
 
  private:
@@ -95,7 +95,7 @@ class callback_endpoint final : public actor_kernel::stopped_target {
 
 TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_published) {
   const auto executor = std::make_shared<muster::testing::manual_executor>();
-  const auto cluster = std::make_shared<fake_directory>();
+  const auto cluster = std::make_shared<fake_store>();
   actor_system system{"test", {.runs_on = executor}};
   const auto receptionist = start(system, cluster);
   const auto api = system.spawn<api_message>("api", [](const api_message&) {});
@@ -106,7 +106,7 @@ TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_publishe
     observations.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), listed_count));
   };
   const auto reply_to = actor_kernel::refs::typed<acknowledgement>(
-      actor_kernel::endpoint_ptr{new callback_endpoint{system, observe}}, &callback_endpoint::accept<acknowledgement>);
+      actor_kernel::ref_target_ptr{new callback_target{system, observe}}, &callback_target::accept<acknowledgement>);
   receptionist.tell(register_{api_key, api, reply_to});
   executor->run();
   EXPECT_EQ(observations, std::vector<std::string>{"add api-service /user/api, commit, and 1 in the lookup"});
@@ -414,22 +414,22 @@ TEST(starting_a_receptionist, in_two_systems_gives_two_different_receptionists) 
 TEST(starting_a_receptionist, without_a_cluster_and_then_with_one_fails_and_explains_why) {
   test_system env;
   const auto first = start(env.system, nullptr);
-  const auto second = try_start(env.system, std::make_shared<fake_directory>());
+  const auto second = try_start(env.system, std::make_shared<fake_store>());
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, errc::conflict);
   EXPECT_EQ(second.error().message,
             "the receptionist of 'test' was started for this node alone and cannot join a cluster now: start it with "
             "the cluster first");
-  EXPECT_THROW(start(env.system, std::make_shared<fake_directory>()), muster::refused);
+  EXPECT_THROW(start(env.system, std::make_shared<fake_store>()), muster::refused);
 }
 
 TEST(starting_a_receptionist, again_with_the_same_cluster_or_with_none_returns_the_first_receptionist) {
   test_system env;
-  const auto cluster = std::make_shared<fake_directory>();
+  const auto cluster = std::make_shared<fake_store>();
   const auto first = start(env.system, cluster);
   EXPECT_EQ(start(env.system, cluster), first);
   EXPECT_EQ(start(env.system, nullptr), first);
-  EXPECT_FALSE(try_start(env.system, std::make_shared<fake_directory>()));
+  EXPECT_FALSE(try_start(env.system, std::make_shared<fake_store>()));
 }
 
 TEST(starting_a_receptionist, with_invalid_options_fails_and_starts_no_actor) {

@@ -10,7 +10,7 @@
 namespace muster::receptionist {
 namespace {
 
-// The bounds on the interval at which an ask polls for a routee. The interval is an eighth of the time waited so far.
+// The bounds on the pause after a round of attempts has failed. The pause is an eighth of the time waited so far.
 constexpr duration routee_pause_min = std::chrono::milliseconds{1};
 constexpr duration routee_pause_max = std::chrono::milliseconds{100};
 
@@ -20,30 +20,34 @@ struct attempt_due {
   static constexpr bool skips_dead_letter = true;
 };
 
+}  // namespace
+
 /// An actor that signals a `routed_ask` when to retry. The signal is the reply to an ask, so that the ask's timeout
-/// still fires if this actor is never scheduled.
-class routee_watch final : public actor<actor_ref<attempt_due>> {
+/// still fires if this actor is never scheduled. While there is no routee, the actor sleeps until the listing changes,
+/// the asker stops or the timeout passes.
+class routed_ask::routee_watch final : public actor<actor_ref<attempt_due>> {
  public:
-  routee_watch(std::weak_ptr<const routed_ask> ask, instant start, duration delay)
-      : ask_{std::move(ask)}, start_{start}, delay_{delay} {}
+  routee_watch(std::weak_ptr<const routed_ask> ask, duration delay) : ask_{std::move(ask)}, delay_{delay} {}
 
   void receive(context& self, actor_ref<attempt_due> reply_to) override {
     const auto ask = ask_.lock();
     if (!ask || reply_to.is_stopped()) return self.stop();
-    if (delay_ == duration{0} && ask->is_worth_attempting()) {
+    if (delay_ != duration{0}) return void(self.after(std::exchange(delay_, {}), std::move(reply_to)));
+    if ((ask->asker_ != nullptr && ask->asker_->is_stopped()) || !ask->wait_for_routee()) {
       reply_to.tell({});
       return self.stop();
     }
-    self.after(std::max(std::exchange(delay_, {}), pause_after(self.now() - start_)), std::move(reply_to));
+    if (ask->asker_ != nullptr) self.watch(actor_kernel::refs::any(ask->asker_), reply_to);
+    const timer_id timeout = self.after(std::max(ask->deadline_ - self.now(), routee_pause_min), std::move(reply_to));
+    ticket_.sleep(
+        *ask->kernel_, [&] { return ask->wait_for_routee(); }, self.kernel_cell().actor_object().trigger_of(timeout));
   }
 
  private:
   const std::weak_ptr<const routed_ask> ask_;
-  const instant start_;
   duration delay_;
+  actor_kernel::wait_ticket ticket_;
 };
-
-}  // namespace
 
 routed_ask::routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker)
     : kernel_{std::move(kernel)},
@@ -69,8 +73,6 @@ void routed_ask::attempt() {
   attempt_after(pause_after(now - start_));
 }
 
-bool routed_ask::is_worth_attempting() const { return (asker_ != nullptr && asker_->is_stopped()) || has_routee(); }
-
 void routed_ask::attempt_again() noexcept {
   const trace_scope traced{trace_};
   try {
@@ -92,7 +94,7 @@ void routed_ask::handle_refusal(const any_ref& routee, error cause) {
 void routed_ask::attempt_after(duration delay) {
   const auto watch =
       actor_kernel::spawn_class_at<routee_watch>({.kernel = kernel_, .tree_level = actor_kernel::cell::level::system},
-                                                 /*options=*/{}, "routed ask", weak_from_this(), start_, delay);
+                                                 /*options=*/{}, "routed ask", weak_from_this(), delay);
   if (!watch) return give_up(kernel_->stopped_error());
   auto on_due = [self = shared_from_this()](const result<attempt_due>& due) {
     if (due) return self->attempt_again();

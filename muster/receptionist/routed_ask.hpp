@@ -46,9 +46,6 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   virtual ~routed_ask() = default;
 
   void attempt();
-  /// True if `attempt` would make progress now: it could send to a routee, or fail the ask because the asker has
-  /// stopped. Any thread may call it at any time.
-  [[nodiscard]] bool is_worth_attempting() const;
 
  protected:
   /// `asker` is the asking actor, or null outside an actor; see `actor_kernel::ask`.
@@ -58,6 +55,8 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   /// take the request.
   [[nodiscard]] virtual bool send(const refuser_set& refusers, duration timeout) = 0;
   [[nodiscard]] virtual bool has_routee() const = 0;
+  /// Says what the ask must wait for, or returns nothing if a `send` may succeed. Any thread may call it at any time.
+  [[nodiscard]] virtual std::optional<actor_kernel::wait_key> wait_for_routee() const = 0;
   [[nodiscard]] virtual error no_actor_error() const = 0;
   virtual void give_up(error cause) = 0;
 
@@ -71,6 +70,8 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   const actor_kernel::ask_origin origin_{actor_kernel::ask_origin::here()};
 
  private:
+  class routee_watch;
+
   /// Calls `attempt`, and fails the ask if that throws.
   void attempt_again() noexcept;
   /// Retries once `delay` has passed and a routee is available.
@@ -113,6 +114,9 @@ class typed_routed_ask final : public routed_ask {
     return true;
   }
   [[nodiscard]] bool has_routee() const override { return router_.has_routee(); }
+  [[nodiscard]] std::optional<actor_kernel::wait_key> wait_for_routee() const override {
+    return router_.wait_for_routee();
+  }
   [[nodiscard]] error no_actor_error() const override { return router_.missing_routee(); }
   void give_up(error cause) override { finish(fail(std::move(cause))); }
   void finish(reply answer) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -71,8 +72,8 @@ class router {
     };
   }
 
-  /// Sends to one actor. If there is none, the message becomes a dead letter. While the node is still gathering
-  /// registrations, the message is first buffered for up to 5 s; see also `service_host::service`.
+  /// Sends to one actor. If there is none, the message becomes a dead letter. While the node is still in its initial
+  /// sync, the message is first buffered for up to 5 s; see also `service_host::service`.
   void tell(T message) const {
     const auto to = pick(message);
     if (!to) return derived().handle_unrouted(std::move(message));
@@ -130,13 +131,13 @@ class router {
         derived(), std::move(request), timeout, std::move(complete), asker)};
     started->attempt();
   }
-  /// Sends a copy to every reachable actor, and returns the number of copies. If the node is still gathering
-  /// registrations, the actors that it discovers later also get a copy, but are not counted.
+  /// Sends a copy to every reachable actor, and returns the number of copies. If the node is still in its initial
+  /// sync, the actors that it discovers later also get a copy, but are not counted.
   std::size_t broadcast(const T& message) const
     requires std::copy_constructible<T>
   {
     if constexpr (Derived::keeps_early_messages) {
-      if (derived().is_gathering()) return broadcast_early(message);
+      if (derived().is_syncing()) return broadcast_early(message);
     }
     const auto refs = derived().routees();
     const auto routees = refs.view();
@@ -175,15 +176,15 @@ class router {
   }
 
   /// Whether the router buffers messages until this node knows the routees. If `Derived` redefines this constant as
-  /// true, it must also supply `early()`, `early_key()`, `is_gathering()` and `awaits_first_routee()`.
+  /// true, it must also supply `early()`, `early_key()`, `is_syncing()` and `awaits_first_routee()`.
   static constexpr bool keeps_early_messages = false;
 
-  // Buffers a message that found no routee if the router is still gathering its routees, awaits its first one, or has
+  // Buffers a message that found no routee if the router is still in its initial sync, awaits its first one, or has
   // just found one. Otherwise records a dead letter. `Derived` may redefine this function and `before_sending`.
   void handle_unrouted(T&& message) const {
     if constexpr (Derived::keeps_early_messages) {
       const bool waits = derived().awaits_first_routee();
-      if (waits || derived().is_gathering() || has_routee()) {
+      if (waits || derived().is_syncing() || has_routee()) {
         return keep(std::move(message), waits ? if_none::waits : if_none::gives_up);
       }
     }
@@ -207,7 +208,7 @@ class router {
     explicit early_target(const Derived& source)
         : target{source.early_key(), actor_kernel::type_of<T>}, router_{source} {}
 
-    [[nodiscard]] bool is_gathering() const override { return router_.is_gathering(); }
+    [[nodiscard]] bool is_syncing() const override { return router_.is_syncing(); }
     [[nodiscard]] std::vector<any_ref> receivers() const override {
       const auto refs = router_.routees();
       return {refs.view().begin(), refs.view().end()};
@@ -276,6 +277,18 @@ class router {
     return {};
   }
   [[nodiscard]] bool has_routee() const { return derived().routees().index().all().size() != 0; }
+  /// Says what an ask must wait for if all routees are known to have stopped, or there is none.
+  [[nodiscard]] std::optional<actor_kernel::wait_key> wait_for_routee() const {
+    const auto routees = derived().routees();
+    for (const auto& run : routees.index().all().runs) {
+      if (!std::ranges::all_of(run.refs, &any_ref::is_stopped)) return std::nullopt;
+    }
+    if constexpr (Derived::keeps_early_messages) {
+      return derived().early().listing_wait_key(derived().early_key(), actor_kernel::type_of<T>,
+                                                receptionist::early_messages::awaited::routee);
+    }
+    return actor_kernel::wait_key{};
+  }
   [[nodiscard]] const actor_kernel::backoff_table& backoffs() const {
     return receptionist::backoffs_of(*derived().kernel());
   }

@@ -129,5 +129,69 @@ TEST_F(a_large_key, rejects_an_ask_without_an_attempt_for_each_full_mailbox) {
   EXPECT_EQ(answer.get().error().code, errc::limit_exceeded);
 }
 
+struct waiting_asks : ::testing::Test {
+  void ask(std::size_t count) {
+    for (std::size_t i = 0; i < count; ++i) {
+      workers.ask(question{}, std::chrono::hours{1},
+                  [this](const result<int>& answer) { answers += answer ? 1U : 0U; });
+    }
+    env.advance(std::chrono::seconds{1});
+  }
+  actor_ref<question> offer(const service_key<question>& offered) {
+    auto actor = env.system.spawn<question>("", [](question) { return 1; });
+    services.tell(register_{offered, actor});
+    return actor;
+  }
+  /// Advances the time, and returns the number of turns and alarms.
+  std::size_t steps_in(duration period) {
+    std::size_t steps = 0;
+    env.run_until([&] { return ++steps == 0; }, period);
+    return steps - 1;
+  }
+
+  std::size_t answers{0};
+  test_system env;
+  handle services{start(env.system, nullptr)};
+  const service_key<question> key{"questions"};
+  const group_router<question> workers{services, key};
+};
+
+TEST_F(waiting_asks, cause_no_work_until_their_own_key_has_an_actor) {
+  ask(100);
+  EXPECT_EQ(steps_in(std::chrono::minutes{1}), 0U);
+  offer(service_key<question>{"other"});
+  EXPECT_LT(env.run(), 10U);
+  offer(key);
+  env.run();
+  EXPECT_EQ(answers, 100U);
+}
+
+TEST_F(waiting_asks, cause_no_work_while_all_listed_actors_have_stopped) {
+  const auto stopped = offer(key);
+  env.run();
+  env.system.stop(stopped);
+  env.run();
+  ASSERT_EQ(workers.routees().size(), 1U);
+  ask(100);
+  EXPECT_EQ(steps_in(std::chrono::minutes{1}), 0U);
+  offer(key);
+  env.run();
+  EXPECT_EQ(answers, 100U);
+}
+
+TEST_F(waiting_asks, leave_no_actor_behind_when_they_time_out_or_their_asker_stops) {
+  const std::size_t actors_before = env.system.actor_count();
+  const auto asker = env.system.spawn<int>("", [this](auto& self, int) {
+    self.ask(workers, question{}, std::chrono::hours{10}, [](const result<int>&) {});
+  });
+  asker.tell(1);
+  ask(3);
+  env.system.stop(asker, stop_when::now);
+  env.run();
+  EXPECT_EQ(env.system.actor_count(), actors_before + 3);
+  env.advance(std::chrono::hours{1});
+  EXPECT_EQ(env.system.actor_count(), actors_before);
+}
+
 }  // namespace
 }  // namespace muster::receptionist::testing::router_cost_tests

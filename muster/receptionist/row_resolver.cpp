@@ -8,7 +8,7 @@ namespace muster::receptionist {
 row_resolver::row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept : system_{std::move(system)} {}
 row_resolver::~row_resolver() = default;
 
-actor_kernel::endpoint_ptr row_resolver::find_own(const row& registration) const {
+actor_kernel::ref_target_ptr row_resolver::find_own(const row& registration) const {
   return system_->find(registration.path.view(), actor_incarnation{registration.incarnation});
 }
 

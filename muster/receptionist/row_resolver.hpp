@@ -9,8 +9,8 @@
 #include <tuple>
 #include <utility>
 
-#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/receptionist/key_snapshot.hpp"
 
 namespace muster::receptionist {
@@ -40,7 +40,7 @@ class row_resolver {
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& system() const noexcept { return system_; }
   [[nodiscard]] actor_address address_of(const row& registration) const;
   /// Returns the local actor that the row names, or null if that actor has stopped.
-  [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& registration) const;
+  [[nodiscard]] actor_kernel::ref_target_ptr find_own(const row& registration) const;
 
   /// Records a registration whose type differs from the requested one. Logs once for each combination of key and types.
   void note_mismatch(const gossip::shared_text& key, std::string_view requested_type, const row& registration);

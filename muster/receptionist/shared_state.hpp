@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <memory>
 
-#include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/early_messages.hpp"
 #include "muster/receptionist/options.hpp"
+#include "muster/receptionist/registration_store.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 #include "muster/receptionist/snapshot_table.hpp"
 #include "muster/receptionist/view_table.hpp"
@@ -31,7 +31,7 @@ struct shared_state {
   receptionist::settings settings;
   std::shared_ptr<row_resolver> resolver;  ///< finds the actor that a stored registration refers to
   std::shared_ptr<snapshot_table> snapshots;
-  std::shared_ptr<receptionist::directory> directory;
+  std::shared_ptr<receptionist::registration_store> store;
   std::unique_ptr<view_table> views;
   std::shared_ptr<early_messages> early;
   bool is_local{true};  ///< true if the receptionist was started without a cluster

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/key_snapshot.hpp"
 #include "muster/receptionist/ref_index.hpp"
@@ -107,14 +107,14 @@ class typed_rows {
     if (!registration.origin->is_own) {
       return muster::message::remote_ref_of<T>(system, registration.origin->resolver->address_of(registration));
     }
-    if (const endpoint_ptr target = registration.origin->resolver->find_own(registration)) {
+    if (const ref_target_ptr target = registration.origin->resolver->find_own(registration)) {
       const auto accept_message = acceptor_of<T>(*target);
       return accept_message ? refs::typed<T>(target, accept_message) : actor_ref<T>{};
     }
     // The actor has stopped but is still registered, so return a placeholder ref with its address.
     return refs::typed<T>(
-        endpoint_ptr{new stopped_endpoint<T>{system, registration.origin->resolver->address_of(registration)}},
-        &stopped_endpoint<T>::template accept<T>);
+        ref_target_ptr{new typed_stopped_target<T>{system, registration.origin->resolver->address_of(registration)}},
+        &typed_stopped_target<T>::template accept<T>);
   }
 
   std::vector<actor_ref<T>> refs_;

@@ -20,14 +20,14 @@ view_state view_table::of_followed(const any_key& key) {
   return is_whole ? state : view_state::gathering;
 }
 
-void view_table::lower(const directory_update& update) {
+void view_table::lower(const cluster::registration_update& update) {
   if (update.view && update.view != view_state::complete) state_ = *update.view;
   for (const auto& followed : update.followed_keys) {
     if (!followed.second) followed_.with([&](auto& keys) { keys.erase(any_key{followed.first}); });
   }
 }
 
-void view_table::raise(const directory_update& update) {
+void view_table::raise(const cluster::registration_update& update) {
   for (const auto& followed : update.followed_keys) {
     if (followed.second) followed_.with([&](auto& keys) { keys[any_key{followed.first}] = true; });
   }

@@ -4,7 +4,7 @@
 #include <unordered_map>
 
 #include "muster/actor/kernel/guarded.hpp"
-#include "muster/receptionist/directory.hpp"
+#include "muster/receptionist/registration_store.hpp"
 #include "muster/receptionist/service_key.hpp"
 
 namespace muster::receptionist {
@@ -17,7 +17,8 @@ namespace muster::receptionist {
 /// the snapshot is read.
 class view_table {
  public:
-  explicit view_table(directory& source) : source_{source}, is_guest_{source.is_guest()}, state_{source.begin_view()} {}
+  explicit view_table(registration_store& source)
+      : source_{source}, is_guest_{source.is_guest()}, state_{source.begin_view()} {}
 
   /// Returns whether the key's listing is complete, as a `view_state`. On a guest, the first call for a key also
   /// subscribes to that key at the gateway.
@@ -25,13 +26,13 @@ class view_table {
   [[nodiscard]] bool is_complete(const any_key& key) { return of(key) == cluster::view_state::complete; }
   [[nodiscard]] bool is_guest() const noexcept { return is_guest_; }
 
-  void lower(const directory_update& update);
-  void raise(const directory_update& update);
+  void lower(const cluster::registration_update& update);
+  void raise(const cluster::registration_update& update);
 
  private:
   [[nodiscard]] cluster::view_state of_followed(const any_key& key);
 
-  const directory& source_;
+  const registration_store& source_;
   const bool is_guest_;
   std::atomic<cluster::view_state> state_;
   // Used only on a guest: the keys that it subscribes to at its gateway, and whether each key's listing is complete.

@@ -20,9 +20,9 @@ any_key relay_key(std::string_view topic_name) {
 }
 
 std::shared_ptr<local_topics> local_topics::for_receptionist(const receptionist::handle& services) {
-  // One instance for each receptionist, keyed by the address of the receptionist's endpoint. An instance keeps that
-  // endpoint alive, so the address cannot be reused while the instance exists.
-  static actor_kernel::guarded<std::map<const actor_kernel::endpoint*, std::weak_ptr<local_topics>>> instances;
+  // One instance for each receptionist, keyed by the address of the receptionist's ref target. An instance keeps that
+  // ref target alive, so the address cannot be reused while the instance exists.
+  static actor_kernel::guarded<std::map<const actor_kernel::ref_target*, std::weak_ptr<local_topics>>> instances;
   const any_ref receptionist_ref = services.ref();
   return instances.with([&](auto& locked) {
     std::erase_if(locked, [](const auto& entry) { return entry.second.expired(); });

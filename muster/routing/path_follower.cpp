@@ -124,13 +124,14 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
                      path_)}};
   }
   const auto members = cluster_node->members();
-  *is_gathering_ = members->view == cluster::view_state::gathering;
+  *is_syncing_ = members->view == cluster::view_state::gathering;
   routee_table table{path_, role_, members};
   on_change(table.routees(), table.is_settled());
-  listener publish = [on_change = std::move(on_change), is_gathering = is_gathering_](
-                         std::span<const actor_address> routees, bool is_settled) {
+  listener publish = [on_change = std::move(on_change), is_syncing = is_syncing_, kernel = kernel_,
+                      source = early_key_.hash()](std::span<const actor_address> routees, bool is_settled) {
     on_change(routees, is_settled);
-    if (is_settled) *is_gathering = false;
+    if (is_settled) *is_syncing = false;
+    kernel->waits.wake_each(source);  // see `early_messages::listing_wait_key`
   };
   // `is_brief` gives a system actor priority over user actors. Without that priority, busy user actors could delay the
   // removal of a leaving member from the routees.
@@ -142,8 +143,8 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
 path_follower::~path_follower() { actor_kernel::refs::target(actor_)->handle_stop(stop_when::drained); }
 
 void path_follower::publish_unrouted(const actor_kernel::message_type& type) const {
-  const actor_kernel::endpoint_ptr missing_routee{
-      new actor_kernel::stopped_endpoint<std::monostate>{kernel_, {kernel_->node(), path_, any_incarnation}}};
+  const actor_kernel::ref_target_ptr missing_routee{
+      new actor_kernel::typed_stopped_target<std::monostate>{kernel_, {kernel_->node(), path_, any_incarnation}}};
   kernel_->dead_letter_sink().publish(actor_kernel::refs::any(missing_routee), type, dead_letter_reason::unreachable);
 }
 

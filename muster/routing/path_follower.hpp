@@ -36,9 +36,9 @@ class path_follower {
   [[nodiscard]] error no_actor_error() const;
 
   /// Whether the router is still discovering its routees at startup, and so buffers messages. That applies only to a
-  /// router that was created while its node was still gathering registrations. It ends when all reachable members have
+  /// router that was created while its node was still in its initial sync. It ends when all reachable members have
   /// answered.
-  [[nodiscard]] bool is_gathering() const noexcept { return *is_gathering_; }
+  [[nodiscard]] bool is_syncing() const noexcept { return *is_syncing_; }
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return *early_; }
   [[nodiscard]] const any_key& early_key() const noexcept { return early_key_; }
 
@@ -48,7 +48,7 @@ class path_follower {
   const std::string role_;
   const any_key early_key_{path_};
   const std::shared_ptr<receptionist::early_messages> early_{std::make_shared<receptionist::early_messages>(kernel_)};
-  const std::shared_ptr<std::atomic<bool>> is_gathering_{std::make_shared<std::atomic<bool>>(false)};
+  const std::shared_ptr<std::atomic<bool>> is_syncing_{std::make_shared<std::atomic<bool>>(false)};
   any_ref actor_;
 };
 

@@ -93,7 +93,7 @@ class path_router : public router<T, path_router<T>> {
   static constexpr bool keeps_early_messages = true;
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return follower_->early(); }
   [[nodiscard]] const any_key& early_key() const noexcept { return follower_->early_key(); }
-  [[nodiscard]] bool is_gathering() const noexcept { return follower_->is_gathering(); }
+  [[nodiscard]] bool is_syncing() const noexcept { return follower_->is_syncing(); }
   [[nodiscard]] static bool awaits_first_routee() noexcept { return false; }
 
   struct resolved {

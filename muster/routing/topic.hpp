@@ -43,9 +43,9 @@ class topic {
 
   /// Sends the message to every node with subscribers, and returns the number of nodes to which it was sent. If a
   /// node's queue is full, that copy becomes a dead letter. A message without subscribers is not a dead letter. If this
-  /// node is still gathering registrations, the nodes that it discovers later also get the message, but are not
+  /// node is still in its initial sync, the nodes that it discovers later also get the message, but are not
   /// counted. The message is buffered for those nodes, and becomes a dead letter if the buffer is full, if the
-  /// gathering takes more than 5 s, or if it ends with an incomplete listing that has no subscribers.
+  /// initial sync takes more than 5 s, or if it ends with an incomplete listing that has no subscribers.
   std::size_t publish(const T& content) const {
     if (const auto count = try_publish_early(content)) return *count;
     std::size_t count = 0;
@@ -72,12 +72,7 @@ class topic {
     return count > 0 || outcome ? result<std::size_t>{count} : fail(std::move(outcome).error());
   }
   /// Whether every node with subscribers can take a message now. To wait for that, see actor/room.hpp.
-  [[nodiscard]] bool has_room() const {
-    const receptionist::handle& services = topics_->receptionist_handle();
-    bool all_have_room = services.early().has_room() || !services.is_gathering(key_);
-    for_each_relay([&](const actor_ref<T>& relay) { all_have_room = all_have_room && relay.has_room(); });
-    return all_have_room;
-  }
+  [[nodiscard]] bool has_room() const { return !backpressure(); }
   /// The number of reachable nodes that are known to have subscribers.
   [[nodiscard]] std::size_t node_count() const {
     return for_each_relay([](const actor_ref<T>&) {});
@@ -98,14 +93,30 @@ class topic {
 
   [[nodiscard]] const std::string& name() const noexcept { return id_.name; }
 
+  /// Internal: says what a publisher must wait for. Returns nothing if there is room.
+  [[nodiscard]] std::optional<actor_kernel::wait_key> backpressure() const {
+    const receptionist::handle& services = topics_->receptionist_handle();
+    if (!services.early().has_room() && services.is_syncing(key_)) return services.early().room_wait_key(key_);
+    std::optional<actor_kernel::wait_key> blocker;
+    for_each_relay([&](const actor_ref<T>& relay) {
+      if (!blocker) blocker = actor_kernel::refs::target(relay)->backpressure();
+    });
+    return blocker;
+  }
+  /// Internal: a publisher also waits in this queue, because the node that holds it back may lose its subscribers.
+  [[nodiscard]] actor_kernel::wait_key listing_wait_key() const {
+    return topics_->receptionist_handle().early().listing_wait_key(key_, actor_kernel::type_of<T>,
+                                                                   receptionist::early_messages::awaited::room);
+  }
+
  private:
   class early_target;
 
-  /// While the node is gathering registrations, publishes through `early_messages` and returns the number of copies.
+  /// While the node is in its initial sync, publishes through `early_messages` and returns the number of copies.
   /// Otherwise flushes the buffered messages and returns nullopt; the caller must then send to the relays itself.
   [[nodiscard]] std::optional<std::size_t> try_publish_early(const T& content) const {
     const receptionist::handle& services = topics_->receptionist_handle();
-    if (!services.is_gathering(key_)) {
+    if (!services.is_syncing(key_)) {
       services.early().handle_receiver(key_, actor_kernel::type_of<T>);
       return std::nullopt;
     }
@@ -157,7 +168,7 @@ class topic<T>::early_target final : public receptionist::early_messages::target
  public:
   explicit early_target(const topic& source) : target{source.key_, actor_kernel::type_of<T>}, topic_{source} {}
 
-  [[nodiscard]] bool is_gathering() const override { return topic_.topics_->receptionist_handle().is_gathering(key); }
+  [[nodiscard]] bool is_syncing() const override { return topic_.topics_->receptionist_handle().is_syncing(key); }
   [[nodiscard]] bool may_drop() const override { return topic_.topics_->receptionist_handle().is_complete(key); }
   [[nodiscard]] std::vector<any_ref> receivers() const override {
     std::vector<any_ref> relays;

@@ -109,6 +109,20 @@ TEST_F(publishing, with_try_publish_and_waiting_for_room_loses_and_repeats_nothi
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 
+TEST_F(publishing, stops_waiting_for_a_stalled_node_once_that_has_no_subscribers) {
+  nodes.start_all(2);
+  const auto remote = subscriber_on("B");
+  ASSERT_TRUE(wait_for_node_count("A", 1));
+  cluster.network.drops = [](cluster::channel kind, const bytes&) { return kind == cluster::channel::actors; };
+  while (topic_on("A").try_publish({"fills the window"})) {
+  }
+  const instant start = cluster.executor->now();
+  topic_on("B").unsubscribe(remote.ref());
+  EXPECT_TRUE(wait_for_room(cluster.system("A"), topic_on("A"), seconds{20}));
+  EXPECT_EQ(topic_on("A").node_count(), 0U);
+  EXPECT_LT(cluster.executor->now() - start, seconds{1}) << "it does not wait until it repeats its request for credit";
+}
+
 TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
   nodes.start_all(2);
   subscriber_on("A");

@@ -82,7 +82,7 @@ std::string settings_of(const config::property_map& properties) {
       timing.join_retry_min, timing.join_retry_max, timing.leave_timeout, node.drain_quiet, node.drain_timeout,
       timing.keep_majority, timing.majority_delay, node.frame_bytes_max, plan->transport_options.in_flight_bytes_max,
       plan->transport_options.connect_timeout, plan->transport_options.stop_timeout,
-      plan->transport_options.silence_timeout, node.gossip.taken_from == gossip::news_source::origin_only,
+      plan->transport_options.silence_timeout, node.gossip.taken_from == gossip::update_source::origin_only,
       node.arbiter_lease, plan->arbiter.timeout, plan->slow_turn.value_or(os::actor_pool::options{}.slow_turn),
       node.gather_timeout, node.guest, node.guests_max, node.guest_backlog_bytes_max,
       node.guest_backlog_total_bytes_max);

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "muster/cluster/core/node_core.hpp"
-#include "muster/os/turn_schedule.hpp"
+#include "muster/os/pool/turn_schedule.hpp"
 #include "muster/runtime/programs.test.hpp"
 #include "tests/support/certificate_authority.hpp"
 #include "tests/support/scratch_directory.hpp"

@@ -393,7 +393,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   // With TLS, `only_from_origin` defaults to true. Without TLS, the default is the value in `settings.more`.
   if (only_from_origin || is_encrypted) {
     out.node.gossip.taken_from =
-        only_from_origin.value_or(true) ? gossip::news_source::origin_only : gossip::news_source::any_member;
+        only_from_origin.value_or(true) ? gossip::update_source::origin_only : gossip::update_source::any_member;
   }
   auto node_name = choose_node_name(!settings.name.empty() ? settings.name
                                     : !name.empty()        ? name

@@ -91,10 +91,10 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
 }
 
 TEST(join_plan, only_from_origin_defaults_to_true_with_tls_and_can_be_set_either_way) {
-  using gossip::news_source;
+  using gossip::update_source;
   // `property` and `option` are the two ways to set only-from-origin; "" and {} leave them unset.
   const auto source_for = [](const std::string& listen, const std::string& property, std::optional<bool> option,
-                             news_source initial_source = news_source::any_member) {
+                             update_source initial_source = update_source::any_member) {
     join_options settings{.name = "a", .listen = listen, .properties = {{"cluster.only-from-origin", property}}};
     settings.only_from_origin = option;
     settings.more.gossip.taken_from = initial_source;
@@ -102,13 +102,13 @@ TEST(join_plan, only_from_origin_defaults_to_true_with_tls_and_can_be_set_either
   };
   const std::string plain = "tcp -h 127.0.0.1";
   const std::string encrypted = "ssl -h 127.0.0.1";
-  EXPECT_EQ(source_for(plain, "", {}), news_source::any_member);
-  EXPECT_EQ(source_for(encrypted, "", {}), news_source::origin_only);
-  EXPECT_EQ(source_for(encrypted, "false", {}), news_source::any_member);
-  EXPECT_EQ(source_for(encrypted, "false", true), news_source::origin_only);
-  EXPECT_EQ(source_for(plain, "true", {}), news_source::origin_only);
-  EXPECT_EQ(source_for(plain, "true", false), news_source::any_member);
-  EXPECT_EQ(source_for(plain, "", {}, news_source::origin_only), news_source::origin_only);
+  EXPECT_EQ(source_for(plain, "", {}), update_source::any_member);
+  EXPECT_EQ(source_for(encrypted, "", {}), update_source::origin_only);
+  EXPECT_EQ(source_for(encrypted, "false", {}), update_source::any_member);
+  EXPECT_EQ(source_for(encrypted, "false", true), update_source::origin_only);
+  EXPECT_EQ(source_for(plain, "true", {}), update_source::origin_only);
+  EXPECT_EQ(source_for(plain, "true", false), update_source::any_member);
+  EXPECT_EQ(source_for(plain, "", {}, update_source::origin_only), update_source::origin_only);
   EXPECT_EQ(error_for({.properties = {{"cluster.only-from-origin", "perhaps"}}}),
             "cluster.only-from-origin is 'perhaps'; expected true or false");
 }

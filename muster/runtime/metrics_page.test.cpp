@@ -1,4 +1,4 @@
-// Compares docs/reference/actor-metrics.md with the metrics of a running node.
+// Compares the metrics in docs/guide/clusters.md with those of a running node.
 
 #include <gtest/gtest.h>
 
@@ -45,7 +45,7 @@ TEST(metrics_page, has_each_metric_with_its_labels_and_nothing_else) {
   // The page has one row for all samples of a histogram.
   std::istringstream served{
       std::regex_replace(program.cluster()->metrics(), std::regex{R"(_(bucket|sum|count)(?=\{)|,le="[^"]*")"}, "")};
-  std::ifstream page{MUSTER_DOCS "/reference/actor-metrics.md"};
+  std::ifstream page{MUSTER_DOCS "/guide/clusters.md"};
 
   // On the page, the values of a label stand between a colon and a semicolon.
   EXPECT_EQ(metrics_in(page, std::regex{R"(^\| `(muster_\w+)` \|([^|]*))"}, std::regex{R"(:[^;]*|`(\w+)`)"}),

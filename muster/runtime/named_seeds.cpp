@@ -59,7 +59,7 @@ result<std::string> named_seeds::start(std::shared_ptr<transport_receiver> recei
   if (!address) return address;
   for (const auto& endpoint : config::parse_endpoints(*address).value_or(std::vector<config::endpoint_text>{}))
     add_own_addresses(endpoint);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   receiver_ = std::move(receiver);
   return address;
 }
@@ -68,7 +68,7 @@ void named_seeds::add_own_addresses(const config::endpoint_text& endpoint) {
   const auto add = [weak = weak_from_this(), endpoint](const os::resolution& found) {
     const auto self = weak.lock();
     if (!self) return;
-    const std::lock_guard lock{self->mutex_};
+    const mutex_guard lock{self->mutex_};
     for (const auto& host : found.addresses) {
       self->own_addresses_.insert(net::format_endpoint(endpoint.transport, host, endpoint.port));
     }
@@ -77,7 +77,7 @@ void named_seeds::add_own_addresses(const config::endpoint_text& endpoint) {
 }
 
 void named_seeds::stop() {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   receiver_ = nullptr;
   lock.unlock();
   inner_->stop();
@@ -93,7 +93,7 @@ send_outcome named_seeds::enqueue(const std::string& address, channel channel, c
 
 void named_seeds::expect(const std::string& address, std::string_view name) {
   inner_->expect(address, name);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (name.empty()) {
     note_lost(address);
     members_.erase(address);
@@ -105,7 +105,7 @@ void named_seeds::expect(const std::string& address, std::string_view name) {
 
 void named_seeds::disconnect(const std::string& address) {
   inner_->disconnect(address);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   note_lost(address);
 }
 
@@ -115,7 +115,7 @@ void named_seeds::note_lost(const std::string& address) {
 }
 
 bool named_seeds::send_after_lookup(const std::string& address, channel channel, const shared_frame& frame) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const auto seed = seeds_.find(address);
   if (seed == seeds_.end() || members_.contains(address)) return false;
   if (!receiver_) return true;
@@ -132,7 +132,7 @@ bool named_seeds::send_after_lookup(const std::string& address, channel channel,
 
 void named_seeds::handle_resolved(const std::string& address, const os::resolution& found, channel channel,
                                   shared_frame frame) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   if (!receiver_) return;
   auto& seed = seeds_.at(address);
   const bool had_warned = std::exchange(seed.has_warned, !found.failure.empty());

@@ -4,13 +4,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/join_guard.hpp"
 #include "muster/cluster/transport.hpp"
@@ -60,8 +60,8 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   /// Sends a frame once the host in `address` is resolved. Returns false instead if `address` needs no lookup.
   [[nodiscard]] bool send_after_lookup(const std::string& address, channel channel, const shared_frame& frame);
   void handle_resolved(const std::string& address, const os::resolution& found, channel channel, shared_frame frame);
-  /// Records that the member at `address`, if there is one, has left or is unreachable. Call it with `mutex_` locked.
-  void note_lost(const std::string& address);
+  /// Records that the member at `address`, if there is one, has left or is unreachable.
+  void note_lost(const std::string& address) MUSTER_REQUIRES(mutex_);
   /// Records this node's own addresses, so that it sends no frames to itself.
   void add_own_addresses(const config::endpoint_text& endpoint);
 
@@ -70,14 +70,14 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   const lookup look_up_;
   const std::vector<std::string> all_seeds_;
   const std::shared_ptr<join_guard> guard_;
-  mutable std::mutex mutex_;  // never held during a call to another object
-  std::map<std::string, name_state, std::less<>> seeds_;
-  std::set<std::string, std::less<>> own_addresses_;
+  mutable checked_mutex mutex_;  // never held during a call to another object
+  std::map<std::string, name_state, std::less<>> seeds_ MUSTER_GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> own_addresses_ MUSTER_GUARDED_BY(mutex_);
   /// The members' addresses. One may equal a seed, such as "tcp -h node-a -p 4070". Frames for that address are then
   /// meant for that one member, so they pass through unchanged.
-  std::set<std::string, std::less<>> members_;
-  std::vector<std::string> lost_members_;         ///< their addresses, with the latest at the end
-  std::shared_ptr<transport_receiver> receiver_;  ///< null unless the transport runs
+  std::set<std::string, std::less<>> members_ MUSTER_GUARDED_BY(mutex_);
+  std::vector<std::string> lost_members_ MUSTER_GUARDED_BY(mutex_);  ///< their addresses, with the latest at the end
+  std::shared_ptr<transport_receiver> receiver_ MUSTER_GUARDED_BY(mutex_);  ///< null unless the transport runs
 };
 
 }  // namespace muster::cluster

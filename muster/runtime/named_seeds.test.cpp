@@ -57,7 +57,7 @@ class named_seeds_test : public ::testing::Test {
   void send_hello(const os::resolution& found) {
     const membership::message greeting{.from = {"a", membership::incarnation{1}, membership::incarnation{0}},
                                        .body = membership::hello{.sequence = 7, .sender = {"cluster", {}, "at-a", {}}},
-                                       .news = {}};
+                                       .updates = {}};
     const auto hello = encode_frame({channel::membership, /*cluster=*/1, "a", 1}, membership::encode(greeting));
     EXPECT_EQ(seeds_->send(seed_address_, channel::membership, std::make_shared<const bytes>(hello)),
               send_outcome::accepted);

@@ -49,9 +49,9 @@ http_page actors_page(actor_kernel::kernel_state& kernel) {
 http_page ready_page(const node& handle) {
   const std::string_view why = handle.why_not_ready();
   if (why.empty()) return {.body = "ready\n"};
-  const std::string obstacle = printable(handle.join_obstacle());
+  const std::string blocker = printable(handle.join_obstacle());
   return {http_page::status::unavailable,
-          fmt::format("not ready: {}{}{}\n", why, obstacle.empty() ? "" : "; ", obstacle)};
+          fmt::format("not ready: {}{}{}\n", why, blocker.empty() ? "" : "; ", blocker)};
 }
 
 /// The liveness check. It must not fail under load, because a restart would only move that load to the other nodes.

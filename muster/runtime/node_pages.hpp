@@ -7,7 +7,7 @@
 #include "muster/cluster/node.hpp"
 #include "muster/net/page_server.hpp"
 
-/// A node's HTTP endpoints; see docs/reference/actor-metrics.md. Internal to this folder.
+/// A node's HTTP endpoints; see docs/guide/clusters.md. Internal to this folder.
 namespace muster::cluster {
 
 /// Opens the HTTP port. Returns null if `address` is empty, or if the server from an earlier join is still running.

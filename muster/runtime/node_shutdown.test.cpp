@@ -73,8 +73,14 @@ TEST(a_node_that_its_handler_destroys, still_finishes_its_work) {
   handled = 0;
   auto host = std::make_unique<node>(cluster::join_options{}, quiet);
   const auto kernel = host->system().kernel();
-  const auto admin = host->spawn<int>("admin", [&](int) { host.reset(), ++handled; });
+  std::promise<void> all_sent;  // otherwise the node could stop before it has accepted the later messages
+  const auto admin = host->spawn<int>("admin", [&host, may_begin = all_sent.get_future().share()](int) {
+    may_begin.wait();
+    host.reset();
+    ++handled;
+  });
   for (int i = 0; i < 3; ++i) admin.tell(i);
+  all_sent.set_value();
   EXPECT_TRUE(eventually([&] { return kernel->has_stopped(); }));
   EXPECT_EQ(handled, 3);
 }

@@ -1,4 +1,4 @@
-# Three replicas of a registry, with the Lease "muster" as their arbiter: docs/guide/kubernetes.md.
+# Three replicas of a registry, with the Lease "muster" as their arbiter: docs/guide/production.md#run-in-kubernetes.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: muster}

@@ -7,9 +7,9 @@
 namespace muster::sim::agents {
 namespace {
 
-using catalog::health;
-using muster::agents::agent_snapshot;
-using muster::services::service;
+using grid::catalog::health;
+using grid::services::service;
+using grid::services::agents::agent_snapshot;
 
 /// Enough to reconnect, to notice silence, for the grace to end, and to change the source.
 constexpr duration settling_time = std::chrono::seconds{8};
@@ -23,7 +23,7 @@ constexpr duration answer_time_max = std::chrono::seconds{7};
 /// The TTL, and a renewal or a probe.
 constexpr duration health_time_max = std::chrono::seconds{6};
 
-std::uint16_t version_in(const catalog::hosted& local, const std::string& key) {
+std::uint16_t version_in(const grid::catalog::hosted& local, const std::string& key) {
   if (const auto* found = local.instances.get(key)) return found->content->instance.port;
   for (const auto& [check, last] : local.host->checks) {
     if (check.id == key) return static_cast<std::uint16_t>(std::stoi(check.notes));
@@ -31,8 +31,8 @@ std::uint16_t version_in(const catalog::hosted& local, const std::string& key) {
   return 0;
 }
 
-health status_on(const catalog::host& host, const catalog::registration& record) {
-  const auto* worst = catalog::worst_of(host.checks);
+health status_on(const grid::catalog::host& host, const grid::catalog::registration& record) {
+  const auto* worst = grid::catalog::worst_of(host.checks);
   return std::max(record.status(), worst != nullptr ? worst->last.status : health::passing);
 }
 
@@ -157,8 +157,8 @@ void checker::check_own(std::size_t agent) {
   }
 }
 
-void checker::check_indices(std::size_t agent, const muster::services::view& before,
-                            const muster::services::view& after, std::size_t inputs) {
+void checker::check_indices(std::size_t agent, const grid::services::view& before, const grid::services::view& after,
+                            std::size_t inputs) {
   require(after.index >= before.index && after.catalog_index >= before.catalog_index, agent, "an index has fallen");
   for (const auto* view : {&before, &after}) {
     for (const auto& entry : view->by_name) {
@@ -239,7 +239,7 @@ checker::contact checker::contact_of(std::size_t agent, std::size_t replica) con
   const auto& self = agents_.at(agent);
   if (age < settling_time || !serves_since) return contact::unsettled;
   if (self.known && !is_cut_towards[at_replica]) return is_cut_towards[at_agent] ? contact::unsettled : contact::heard;
-  // A cut soon after the stop may have held the farewell back.
+  // A cut soon after the stop may have held the leave notice back.
   const bool has_left = self.has_left && changed_at == self.changed_at;
   return has_left || age > settling_time + options_.remove_after ? contact::removed : contact::lost;
 }
@@ -277,9 +277,9 @@ void checker::check_mirror(std::size_t reader, std::size_t owner, contact expect
   const auto is_due = [&](const std::string& topic) {
     const auto wanted = self.wanted_since.find(topic);
     const bool is_wanted = wanted != self.wanted_since.end() && clock_.now() > wanted->second + spreading_time;
-    return owner == reader || is_wanted || self.known->topics.get(muster::agents::everything) != nullptr;
+    return owner == reader || is_wanted || self.known->topics.get(grid::services::agents::everything) != nullptr;
   };
-  std::map<std::string, const muster::services::instance*> shown;
+  std::map<std::string, const grid::services::instance*> shown;
   for (const auto& entry : view.by_name) {
     if (!is_due(entry.name)) continue;
     for (const auto* one : entry.value.sorted()) {

@@ -48,24 +48,24 @@ class checker {
   /// Only an agent with an odd index gets checks of its node, which would make its steady instance fail.
   [[nodiscard]] static bool has_node_checks(std::size_t agent) { return agent % 2 == 1; }
 
-  void on_started(std::size_t agent, const std::shared_ptr<const muster::agents::agent_snapshot>& first,
+  void on_started(std::size_t agent, const std::shared_ptr<const grid::services::agents::agent_snapshot>& first,
                   bool remembers);
   void on_stopped(std::size_t agent, bool is_clean);
   void on_serving(std::size_t replica, bool serves);
   void on_isolated(std::size_t server, instant end) { isolation_ = {server, clock_.now(), end}; }
   void on_edit(std::size_t agent, std::uint64_t ticket, const std::string& key, std::uint16_t version);
-  void on_report(std::size_t agent, std::uint64_t ticket, const std::string& id, catalog::health status);
+  void on_report(std::size_t agent, std::uint64_t ticket, const std::string& id, grid::catalog::health status);
   void on_answer(std::size_t agent, std::uint64_t ticket, bool has_succeeded);
   void on_program(std::size_t agent, const std::string& id, bool is_healthy);
   void on_want(std::size_t agent, const std::string& topic);
   /// `next` is null if nothing has changed. Two inputs in a turn may undo each other, and still change an index.
-  void on_turn(std::size_t agent, const std::shared_ptr<const muster::agents::agent_snapshot>& next,
+  void on_turn(std::size_t agent, const std::shared_ptr<const grid::services::agents::agent_snapshot>& next,
                std::size_t inputs);
 
   /// Checks the promises that have a time limit. Returns how many pairs of a mirror and an owner it could judge.
   std::size_t check_progress();
 
-  [[nodiscard]] const muster::agents::agent_snapshot& snapshot_of(std::size_t agent) const {
+  [[nodiscard]] const grid::services::agents::agent_snapshot& snapshot_of(std::size_t agent) const {
     return *agents_.at(agent).known;
   }
   void require(bool holds, std::size_t agent, std::string_view problem, std::string_view subject = {});
@@ -89,7 +89,7 @@ class checker {
     bool is_edit;
   };
   struct agent_state {
-    std::shared_ptr<const muster::agents::agent_snapshot> known{};  ///< null while it is down
+    std::shared_ptr<const grid::services::agents::agent_snapshot> known{};  ///< null while it is down
     std::map<std::string, key_state> keys{};
     std::map<std::uint64_t, call> calls{};
     std::map<std::string, instant> wanted_since{};
@@ -106,7 +106,7 @@ class checker {
 
   void check_own(std::size_t agent);
   void check_health(std::size_t agent);
-  void check_indices(std::size_t agent, const muster::services::view& before, const muster::services::view& after,
+  void check_indices(std::size_t agent, const grid::services::view& before, const grid::services::view& after,
                      std::size_t inputs);
   void check_steadiness(std::size_t agent);
   /// Whether the server is partitioned, or has only just returned.

@@ -5,11 +5,11 @@
 
 namespace muster::sim::agents {
 
-void histories::record(const catalog::hosted& owner) {
-  std::map<place, std::shared_ptr<const catalog::registration>> current;
+void histories::record(const grid::catalog::hosted& owner) {
+  std::map<place, std::shared_ptr<const grid::catalog::registration>> current;
   for (const auto& entry : owner.instances) {
     const auto& record = entry.value.content;
-    current.emplace(place_of(on_host(muster::services::instance_of(record), owner.host), entry.name), record);
+    current.emplace(place_of(on_host(grid::services::instance_of(record), owner.host), entry.name), record);
   }
   auto& known = states_[owner.host->name];
   for (const auto& [at, record] : current) known.try_emplace(at, state_list{nullptr});
@@ -18,13 +18,13 @@ void histories::record(const catalog::hosted& owner) {
   }
 }
 
-std::string histories::find_regression(std::size_t reader, const muster::agents::agent_snapshot& known) {
+std::string histories::find_regression(std::size_t reader, const grid::services::agents::agent_snapshot& known) {
   for (const auto& [owner, instances] : states_) {
     for (const auto& [at, states] : instances) {
       auto& position = positions_[reader][at];
       const auto* shown = known.snapshot.services.find(at);
       const bool is_followed =
-          known.topics.get(at.first) != nullptr || known.topics.get(muster::agents::everything) != nullptr;
+          known.topics.get(at.first) != nullptr || known.topics.get(grid::services::agents::everything) != nullptr;
       if (known.stamps.get(owner) == nullptr || !is_followed) {
         position = 0;
         continue;

@@ -9,7 +9,7 @@
 #include <utility>
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/services/agents/agent.hpp"
-#include "muster/grid/services/agents/hub.hpp"
+#include "muster/grid/services/agents/agent_sessions.hpp"
 #include "muster/grid/services/view_builder.hpp"
 #include "sim/agents/checker.hpp"
 #include "sim/agents/sessions.hpp"
@@ -19,7 +19,7 @@
 namespace muster::sim::agents {
 namespace {
 
-namespace core = muster::agents;
+namespace core = grid::services::agents;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -28,10 +28,13 @@ constexpr std::size_t programs_per_agent = 4;
 
 std::string id_of(std::size_t program) { return "i" + std::to_string(program); }
 
-catalog::registration record_of(const std::string& name, const std::string& id, std::uint16_t version, bool has_ttl) {
-  catalog::registration out{{.name = name, .port = version, .id = id}};
-  catalog::check_definition check{.id = id, .interval_ms = 3000};
-  if (!has_ttl) check = {.id = id, .kind = catalog::check_kind::tcp, .interval_ms = 1000, .target = "localhost:80"};
+grid::catalog::registration record_of(const std::string& name, const std::string& id, std::uint16_t version,
+                                      bool has_ttl) {
+  grid::catalog::registration out{{.name = name, .port = version, .id = id}};
+  grid::catalog::check_definition check{.id = id, .interval_ms = 3000};
+  if (!has_ttl) {
+    check = {.id = id, .kind = grid::catalog::check_kind::tcp, .interval_ms = 1000, .target = "localhost:80"};
+  }
   out.checks.push_back({std::move(check)});
   return out;
 }
@@ -69,7 +72,7 @@ class simulation {
     for (std::size_t i = 0; i < replicas_.size(); ++i) start_replica(i);
     for (std::size_t i = 0; i < agents_.size(); ++i) {
       auto record = record_of(std::string{steady}, std::string{steady}, /*version=*/1, /*has_ttl=*/true);
-      record.checks.front().last.status = catalog::health::passing;
+      record.checks.front().last.status = grid::catalog::health::passing;
       record.caller = "caller";
       agents_[i].disk.emplace(steady, std::move(record));
       start_agent(i);
@@ -100,15 +103,15 @@ class simulation {
   struct machine : process {
     std::unique_ptr<core::agent> core;
     std::size_t inputs{0};  ///< in this turn
-    std::map<std::string, catalog::registration> disk;
+    std::map<std::string, grid::catalog::registration> disk;
     std::vector<core::stored_change> being_written;
     std::optional<core::stored_snapshot> agent_snapshot;
     bool has_rebooted{false};  ///< since the last write
     std::array<bool, programs_per_agent> has_failed{};
   };
   struct replica : process {
-    std::optional<core::hub> hub;
-    std::optional<muster::services::view_builder> view;
+    std::optional<core::agent_sessions> agent_sessions;
+    std::optional<grid::services::view_builder> view;
     bool knows_services{false};
     instant old_sessions_end{};
   };
@@ -164,7 +167,7 @@ class simulation {
               kinds.at(static_cast<std::size_t>(happened.what)), happened.content.size());
     if (where == at_agent) return input_for(index).handle_session(sabotaged(happened), clock_.now());
     if (defect_ == sabotage::hides_silence && happened.what == session_event::kind::silent) return;
-    replicas_[index].hub->handle_session(happened, clock_.now());
+    replicas_[index].agent_sessions->handle_session(happened, clock_.now());
     wake(at_replica, index, clock_.now() + milliseconds{random_.below(3)});
   }
 
@@ -176,8 +179,8 @@ class simulation {
     log_.line(clock_.now(), name, "** starts");
     core::stored_services found{.is_from_earlier_boot = self.has_rebooted};
     for (const auto& [id, record] : self.disk) found.records.push_back(record);
-    const catalog::host host{
-        .name = name, .address = fmt::format("10.0.0.{}", index + 1), .role = catalog::host_role::agent};
+    const grid::catalog::host host{
+        .name = name, .address = fmt::format("10.0.0.{}", index + 1), .role = grid::catalog::host_role::agent};
     self.core = std::make_unique<core::agent>(core::agent::options{host, settings_, random_(), random_.chance(1, 2)},
                                               found, wall_clock_ms(), clock_.now());
     const bool remembers = self.agent_snapshot.has_value();
@@ -201,8 +204,8 @@ class simulation {
     for (const auto& probe : effects.probes) {
       while_alive(self, milliseconds{random_.below(300)}, [this, index, probe] {
         const bool has_failed = agents_[index].has_failed.at(std::stoul(probe.check.id.substr(1)));
-        input_for(index).handle_probe(probe, {has_failed ? catalog::health::critical : catalog::health::passing},
-                                      clock_.now());
+        input_for(index).handle_probe(
+            probe, {has_failed ? grid::catalog::health::critical : grid::catalog::health::passing}, clock_.now());
       });
     }
     for (const auto& [caller, answer] : effects.answers) {
@@ -237,7 +240,7 @@ class simulation {
       if (!is_stored) return;
       self.has_rebooted = false;
       self.disk.erase(id);
-      if (value) self.disk.emplace(id, catalog::decode_registration(*value).value());
+      if (value) self.disk.emplace(id, grid::catalog::decode_registration(*value).value());
     }
   }
 
@@ -254,9 +257,9 @@ class simulation {
     const auto version = ++last_version_;
     const auto roll = random_.below(10);
     if (roll < 3) {
-      edit(index, id, version, catalog::register_instance{record_of(name, id, version, program % 2 == 0)});
+      edit(index, id, version, grid::catalog::register_instance{record_of(name, id, version, program % 2 == 0)});
     } else if (roll < 5) {
-      edit(index, id, 0, catalog::deregister_instance{id});
+      edit(index, id, 0, grid::catalog::deregister_instance{id});
     } else if (roll < 7) {
       self.has_failed.at(program) = !self.has_failed.at(program);
       log_.line(clock_.now(), name_of(at_agent, index), "** {} {}", id,
@@ -266,36 +269,36 @@ class simulation {
       want(index, random_.chance(1, 10) ? std::string{core::everything} : name);
     } else if (checker::has_node_checks(index)) {
       // It passes at first, and no program renews it.
-      const catalog::service_check check{{.id = "node", .notes = std::to_string(version), .interval_ms = 5000},
-                                         {catalog::health::passing}};
-      roll == 8 ? edit(index, "node", version, catalog::put_check{"", check})
-                : edit(index, "node", 0, catalog::remove_check{"node"});
+      const grid::catalog::service_check check{{.id = "node", .notes = std::to_string(version), .interval_ms = 5000},
+                                               {grid::catalog::health::passing}};
+      roll == 8 ? edit(index, "node", version, grid::catalog::put_check{"", check})
+                : edit(index, "node", 0, grid::catalog::remove_check{"node"});
     }
   }
 
   void renew(std::size_t index) {
     clock_.after(seconds{1}, [this, index] { renew(index); });
     if (!agents_[index].core) return;
-    report(index, std::string{steady}, catalog::health::passing);
+    report(index, std::string{steady}, grid::catalog::health::passing);
     for (std::size_t program = 0; program < programs_per_agent; program += 2) {
       // The first program reports its failure, and the other falls silent.
       const bool has_failed = agents_[index].has_failed.at(program);
       if (!has_failed || program == 0) {
-        report(index, id_of(program), has_failed ? catalog::health::critical : catalog::health::passing);
+        report(index, id_of(program), has_failed ? grid::catalog::health::critical : grid::catalog::health::passing);
       }
     }
   }
 
-  void edit(std::size_t index, const std::string& key, std::uint16_t version, catalog::service_edit wanted) {
+  void edit(std::size_t index, const std::string& key, std::uint16_t version, grid::catalog::service_edit wanted) {
     checker_.on_edit(index, ++last_ticket_, key, version);
     log_.line(clock_.now(), name_of(at_agent, index), "#{} sets {} to version {}", last_ticket_, key, version);
     input_for(index).handle_edit(core::ticket{last_ticket_}, std::move(wanted), wall_clock_ms(), clock_.now());
   }
 
-  void report(std::size_t index, const std::string& id, catalog::health status) {
+  void report(std::size_t index, const std::string& id, grid::catalog::health status) {
     checker_.on_report(index, ++last_ticket_, id, status);
     log_.line(clock_.now(), name_of(at_agent, index), "#{} reports {} as {}", last_ticket_, id, to_string(status));
-    input_for(index).handle_edit(core::ticket{last_ticket_}, catalog::report_check{id, status}, wall_clock_ms(),
+    input_for(index).handle_edit(core::ticket{last_ticket_}, grid::catalog::report_check{id, status}, wall_clock_ms(),
                                  clock_.now());
   }
 
@@ -310,7 +313,7 @@ class simulation {
   void start_replica(std::size_t index) {
     auto& self = replicas_[index];
     log_.line(clock_.now(), name_of(at_replica, index), "** starts");
-    self.hub.emplace(settings_, has_servers_ ? name_of(at_agent, index) : "")
+    self.agent_sessions.emplace(settings_, has_servers_ ? name_of(at_agent, index) : "")
         .handle_serving(/*is_new_grid=*/false, clock_.now(), self.old_sessions_end, /*expected=*/{});
     self.view.emplace(wall_clock_ms(), settings_);
     network_.start(at_replica, index);
@@ -319,20 +322,21 @@ class simulation {
 
   void turn_replica(std::size_t index) {
     auto& self = replicas_[index];
-    self.hub->handle_tick(clock_.now());
-    self.view->update({.agents = self.hub->reports().current()}, wall_clock_ms());
-    if (!self.hub->reports().awaits_agents() && !std::exchange(self.knows_services, true)) {
+    self.agent_sessions->handle_tick(clock_.now());
+    self.view->update({.agents = self.agent_sessions->reports().current()}, wall_clock_ms());
+    if (!self.agent_sessions->reports().awaits_agents() && !std::exchange(self.knows_services, true)) {
       checker_.on_serving(index, true);
     }
-    const auto effects = self.hub->poll_ready(self.view->current(), self.knows_services,
-                                              {.knows_master = index == 0 || replicas_[0].hub}, clock_.now());
+    const auto effects =
+        self.agent_sessions->poll_ready(self.view->current(), self.knows_services,
+                                        {.knows_master = index == 0 || replicas_[0].agent_sessions}, clock_.now());
     for (const auto& [links, content] : effects.messages) {
       for (const auto link : links) network_.send(at_replica, link, content);
     }
     for (const auto& entry : effects.events) {
       log_.line(clock_.now(), name_of(at_replica, index), "!! {} {}", entry.name, entry.fields.front().value);
     }
-    wake(at_replica, index, self.hub->next_deadline());
+    wake(at_replica, index, self.agent_sessions->next_deadline());
   }
 
   // --- Faults ---
@@ -412,9 +416,9 @@ class simulation {
 
   void stop_replica(std::size_t index, duration length, bool has_machine) {
     auto& self = replicas_[index];
-    if (!self.hub) return;
+    if (!self.agent_sessions) return;
     log_.line(clock_.now(), name_of(at_replica, index), "** {}", has_machine ? "is killed" : "loses power");
-    self.hub.reset();
+    self.agent_sessions.reset();
     if (!has_machine) self.old_sessions_end = clock_.now() + length + session_timeout_;
     self.knows_services = false;
     static_cast<process&>(self) = {self.life + 1};
@@ -431,7 +435,7 @@ class simulation {
   const bool is_gentle_;
   const bool has_bad_disks_;
   const std::uint64_t fault_kinds_;  ///< one bit for each
-  const config::service_settings settings_;
+  const grid::daemon::service_settings settings_;
   const duration session_timeout_;
   std::vector<machine> agents_;
   std::vector<replica> replicas_;

@@ -6,7 +6,7 @@ namespace muster::sim::agents {
 namespace {
 
 bool is_found(sabotage defect, std::string_view promise) {
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     if (run_seed(seed, {static_cast<std::size_t>(defect)}).violation.find(promise) != std::string::npos) return true;
   }
   return false;

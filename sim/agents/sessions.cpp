@@ -105,7 +105,7 @@ void sessions::note_silence(std::size_t number, side where) {
 }
 
 void sessions::await_silence(std::size_t number) {
-  clock_.after(node_protocol::replica_silence_max, [this, number, heard_at = clock_.now()] {
+  clock_.after(grid::node::protocol::replica_silence_max, [this, number, heard_at = clock_.now()] {
     const auto& one = connections_[number];
     if (one.is_open[at_agent] && one.heard_at[at_agent] == heard_at) note_silence(number, at_agent);
   });

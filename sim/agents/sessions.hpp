@@ -15,8 +15,8 @@
 
 namespace muster::sim::agents {
 
-using node_protocol::link_id;
-using node_protocol::session_event;
+using grid::node::protocol::link_id;
+using grid::node::protocol::session_event;
 
 enum side : std::uint8_t { at_agent, at_replica };
 

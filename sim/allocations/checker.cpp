@@ -3,9 +3,10 @@
 namespace muster::sim::allocations {
 namespace {
 
-using session::availability;
+using grid::registry::session::availability;
 
-bool matches(const session::offered_object& object, const session::allocation_target& target) {
+bool matches(const grid::registry::session::offered_object& object,
+             const grid::registry::session::allocation_target& target) {
   const auto* id = std::get_if<Ice::Identity>(&target);
   return id != nullptr ? object.id == *id : object.type == std::get<std::string>(target);
 }
@@ -14,7 +15,7 @@ bool matches(const session::offered_object& object, const session::allocation_ta
 
 // --- Inputs ---
 
-void checker::handle_offer(const session::offer& new_offer) {
+void checker::handle_offer(const grid::registry::session::offer& new_offer) {
   offer_ = new_offer;
   // Forgets the objects that are no longer offered.
   std::erase_if(holders_,
@@ -22,14 +23,14 @@ void checker::handle_offer(const session::offer& new_offer) {
   update_owners();
 }
 
-bool checker::handle_release(session::session_id holder, const Ice::Identity& id) {
+bool checker::handle_release(grid::registry::session::session_id holder, const Ice::Identity& id) {
   const auto erased =
       std::erase_if(holders_, [&](const auto& entry) { return entry.first == id && entry.second == holder; });
   update_owners();
   return erased != 0;
 }
 
-void checker::handle_ended(session::session_id id) {
+void checker::handle_ended(grid::registry::session::session_id id) {
   ended_sessions_.insert(id);
   std::erase_if(holders_, [&](const auto& entry) { return entry.second == id; });
   update_owners();
@@ -37,7 +38,7 @@ void checker::handle_ended(session::session_id id) {
 
 // --- Checks ---
 
-result<void> checker::check(const session::allocation_effects& effects, instant now) {
+result<void> checker::check(const grid::registry::session::allocation_effects& effects, instant now) {
   for (const auto& answer : effects.answers) {
     if (auto checked = check(answer, now); !checked) return checked;
   }
@@ -56,7 +57,7 @@ result<void> checker::check(const session::allocation_effects& effects, instant 
   return {};
 }
 
-result<void> checker::check(const session::allocation_effects::answer& answer, instant now) {
+result<void> checker::check(const grid::registry::session::allocation_effects::answer& answer, instant now) {
   const auto entry = waiting_.extract(answer.ticket);
   if (entry.empty()) return fail(errc::conflict, "request {} is answered twice", answer.ticket);
   const auto& pending = entry.mapped();
@@ -118,20 +119,21 @@ std::set<availability> checker::server_states_for(const request& pending) const 
   return states;
 }
 
-std::set<session::session_id> checker::holders_of(const session::offered_server& server) const {
-  std::set<session::session_id> sessions;
+std::set<grid::registry::session::session_id> checker::holders_of(
+    const grid::registry::session::offered_server& server) const {
+  std::set<grid::registry::session::session_id> sessions;
   for (const auto& object : server.objects) {
     if (const auto found = holders_.find(object.id); found != holders_.end()) sessions.insert(found->second);
   }
   return sessions;
 }
 
-bool checker::is_exclusive(const session::offered_server& server) const {
+bool checker::is_exclusive(const grid::registry::session::offered_server& server) const {
   return server.is_exclusive || owners_.contains(server.id);
 }
 
 void checker::update_owners() {
-  std::map<std::string, session::session_id> new_owners;
+  std::map<std::string, grid::registry::session::session_id> new_owners;
   for (const auto& server : offer_) {
     const auto sessions = holders_of(server);
     if (sessions.size() == 1 && is_exclusive(server)) new_owners.emplace(server.id, *sessions.begin());

@@ -40,7 +40,7 @@ class simulation {
   duration random_ms(std::uint64_t bound) { return std::chrono::milliseconds{random_.below(bound)}; }
   Ice::Identity random_identity() { return {fmt::format("o{}", random_.below(object_count_)), ""}; }
   std::string random_type() { return fmt::format("::T{}", random_.below(2)); }
-  session::offered_server& random_server() { return offer_[random_.below(offer_.size())]; }
+  grid::registry::session::offered_server& random_server() { return offer_[random_.below(offer_.size())]; }
 
   void add_move_or_remove_object() {
     const auto id = random_identity();
@@ -53,7 +53,7 @@ class simulation {
     if (random_.chance(1, 2)) add_move_or_remove_object();
     auto& changed = random_server();
     changed.is_exclusive = random_.chance(1, 2);
-    changed.state = static_cast<session::availability>(random_.chance(1, 2) ? 0 : random_.below(4));
+    changed.state = static_cast<grid::registry::session::availability>(random_.chance(1, 2) ? 0 : random_.below(4));
     for (const auto& server : offer_) {
       for (const auto& object : server.objects) {
         log_.line(clock_.now(), server.id, "offers {} of {}, exclusive {}, state {}", object.id.name, object.type,
@@ -67,9 +67,11 @@ class simulation {
   }
 
   // One step of a client. A client without a live session, for example after a long pause, creates a session.
-  void client_step(session::session_id id) {
+  void client_step(grid::registry::session::session_id id) {
     if (!sessions_.keep_alive(id, clock_.now())) {
-      id = sessions_.create(session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now()).value();
+      id =
+          sessions_.create(grid::registry::session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now())
+              .value();
     } else if (random_.chance(1, 20)) {
       end_session(sessions_.destroy(id).value().id);
     } else if (random_.chance(1, 2)) {
@@ -81,7 +83,7 @@ class simulation {
     if (clock_.now() < clients_vanish_at_) clock_.after(pause, [this, id] { client_step(id); });
   }
 
-  void allocate(session::session_id requester) {
+  void allocate(grid::registry::session::session_id requester) {
     checker::request request{requester, random_type(), instant_never};
     if (random_.chance(1, 2)) request.target = random_identity();
     if (random_.chance(1, 2)) request.deadline = clock_.now() + random_ms(4) * 200;
@@ -93,7 +95,7 @@ class simulation {
     poll_and_check();
   }
 
-  void release(session::session_id holder) {
+  void release(grid::registry::session::session_id holder) {
     const auto& held_objects = table_.objects_of(holder);
     const auto id = held_objects.empty() || random_.chance(1, 4) ? random_identity() : *held_objects.begin();
     log_.line(clock_.now(), "m", "session {} releases {}", holder, id.name);
@@ -104,7 +106,7 @@ class simulation {
     poll_and_check();
   }
 
-  void end_session(session::session_id id) {
+  void end_session(grid::registry::session::session_id id) {
     log_.line(clock_.now(), "m", "session {} ends", id);
     checker_.handle_ended(id);
     if (defect_ != sabotage::keeps_ended_sessions) table_.handle_ended(id);
@@ -141,9 +143,9 @@ class simulation {
   scheduler clock_;
   trace log_;
   std::uint64_t object_count_{0};
-  session::offer offer_;  ///< the servers and objects that sessions can allocate
-  session::session_table sessions_;
-  session::allocation_table table_;
+  grid::registry::session::offer offer_;  ///< the servers and objects that sessions can allocate
+  grid::registry::session::session_table sessions_;
+  grid::registry::session::allocation_table table_;
   checker checker_;
   std::set<instant> scheduled_deadlines_;
   std::string violation_;

@@ -5,11 +5,11 @@
 namespace muster::sim::nodes {
 namespace {
 
-using node_protocol::server_state;
+using grid::node::protocol::server_state;
 
 // Empty if the server is as desired. `setting` is the value of the server's property "Setting", which the simulation
 // changes to test updates of properties.
-std::string_view problem_of(const node_protocol::server_status& status, const desired_server& desired,
+std::string_view problem_of(const grid::node::protocol::server_status& status, const desired_server& desired,
                             const machine& host) {
   const auto files = host.directories().find(status.id);
   if (files == host.directories().end() || !files->second.installed_plan) return "is not installed";
@@ -41,7 +41,7 @@ std::string_view problem_of(const node_protocol::server_status& status, const de
   return {};
 }
 
-bool view_matches(const deployment::grid_state& view, const node_protocol::server_status& status) {
+bool view_matches(const grid::deployment::grid_state& view, const grid::node::protocol::server_status& status) {
   const auto* server = view.servers.find(status.id);
   if (server == nullptr || server->status != status) return false;
   const auto* adapter = view.activity.adapters.find(status.id);  // a simulated server's adapter has the server's id
@@ -49,7 +49,7 @@ bool view_matches(const deployment::grid_state& view, const node_protocol::serve
   return adapter != nullptr && std::ranges::equal(adapter->proxy(), status.adapters.front().proxy.content());
 }
 
-result<void> check_node(const node& sim_node, const grid& sim) {
+result<void> check_node(const node& sim_node, const simulated_grid& sim) {
   const auto& name = sim_node.host().name();
   if (sim_node.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
   if (sim_node.has_hanging_files()) return fail(errc::conflict, "{} has files that still hang", name);
@@ -81,7 +81,7 @@ result<void> check_node(const node& sim_node, const grid& sim) {
 
 }  // namespace
 
-result<void> check_converged(const grid& sim) {
+result<void> check_converged(const simulated_grid& sim) {
   for (const auto& sim_node : sim.nodes) {
     if (auto outcome = check_node(sim_node, sim); !outcome) return outcome;
   }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "sim/nodes/grid.hpp"
+#include "sim/nodes/simulated_grid.hpp"
 
 namespace muster::sim::nodes {
 
@@ -9,8 +9,8 @@ namespace muster::sim::nodes {
 /// - Each process belongs to an active server, and runs with that server's current program and properties.
 /// - Each enabled server whose activation mode is `always` runs.
 /// - Each server's enabled flag equals the one stored in its directory.
-/// - What each replica knows about the servers (`deployment::grid_state`) equals their state on the nodes.
+/// - What each replica knows about the servers (`grid::deployment::grid_state`) equals their state on the nodes.
 /// - No call to a replica and no request to a node still waits for an answer.
-[[nodiscard]] result<void> check_converged(const grid& sim);
+[[nodiscard]] result<void> check_converged(const simulated_grid& sim);
 
 }  // namespace muster::sim::nodes

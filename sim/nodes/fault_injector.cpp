@@ -5,13 +5,13 @@
 namespace muster::sim::nodes {
 namespace {
 
-void restart_later(grid& sim, replica& sim_replica) {
+void restart_later(simulated_grid& sim, replica& sim_replica) {
   sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{6}), [&sim_replica] { sim_replica.start(); });
 }
 
 // Simulates a promotion that loses no committed change. Kills the old master and the successor, and later restarts the
 // successor as master and the old master as a slave.
-void promote(grid& sim, node_index successor) {
+void promote(simulated_grid& sim, node_index successor) {
   for (const auto index : {sim.catalog_history.master(), successor}) {
     sim.replicas[index].kill();
     restart_later(sim, sim.replicas[index]);
@@ -20,7 +20,7 @@ void promote(grid& sim, node_index successor) {
   sim.catalog_history.promote(successor);
 }
 
-void cut_link(grid& sim, node_index from, node_index to) {
+void cut_link(simulated_grid& sim, node_index from, node_index to) {
   const bool is_mutual = sim.run.random.chance(1, 2);
   if (sim.run.random.chance(1, 2)) std::swap(from, to);
   const auto set_cut = [&sim, from, to, is_mutual](bool is_cut) {
@@ -32,7 +32,7 @@ void cut_link(grid& sim, node_index from, node_index to) {
   sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{14}), [set_cut] { set_cut(/*is_cut=*/false); });
 }
 
-void inject_fault(grid& sim, fault kind) {
+void inject_fault(simulated_grid& sim, fault kind) {
   const auto node_number = sim.run.random.below(sim.nodes.size());
   const auto replica_number = sim.run.random.below(sim.replicas.size());
   auto& random_node = sim.nodes[node_number];
@@ -66,7 +66,7 @@ void inject_fault(grid& sim, fault kind) {
 
 }  // namespace
 
-void start_faults(grid& sim) {
+void start_faults(simulated_grid& sim) {
   sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.fault_interval), [&sim] {
     const auto& faults = sim.run.settings.faults;
     if (sim.run.faults_have_ended || faults.empty()) return;

@@ -66,9 +66,10 @@ void history::commit() {
   group.loadBalancing = std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("1");
   for (const auto& [id, spec] : desired_) application->nodes[spec.node].servers.push_back(descriptor_of(id, spec));
 
-  std::vector<catalog::row> rows;
-  const auto outcome = catalog::apply(
-      states_.emplace_back(), catalog::add_application{/*uuid=*/"id", /*edit=*/{}, application}, /*serial=*/1, rows);
+  std::vector<grid::catalog::row> rows;
+  const auto outcome =
+      grid::catalog::apply(states_.emplace_back(),
+                           grid::catalog::add_application{/*uuid=*/"id", /*edit=*/{}, application}, /*serial=*/1, rows);
   if (!outcome) run_.report_violation("the catalog refuses the application: {}", outcome.error().message);
 }
 

@@ -42,7 +42,7 @@ class history {
   [[nodiscard]] std::size_t master() const noexcept { return master_; }
   [[nodiscard]] std::uint64_t term() const noexcept { return term_; }
   [[nodiscard]] std::uint64_t last_serial() const noexcept { return states_.size() - 1; }
-  [[nodiscard]] const catalog::state& state_at(std::uint64_t serial) const { return states_.at(serial); }
+  [[nodiscard]] const grid::catalog::state& state_at(std::uint64_t serial) const { return states_.at(serial); }
   [[nodiscard]] const std::map<std::string, desired_server>& desired() const noexcept { return desired_; }
   [[nodiscard]] bool is_removed(std::uint64_t generation) const { return removed_generations_.contains(generation); }
   [[nodiscard]] std::string random_server_id() const;
@@ -53,7 +53,7 @@ class history {
   run_state& run_;
   std::map<std::string, desired_server> desired_;
   std::set<std::uint64_t> removed_generations_;
-  std::vector<catalog::state> states_;
+  std::vector<grid::catalog::state> states_;
   std::size_t master_{0};
   std::uint64_t term_{1};
 };

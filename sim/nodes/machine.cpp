@@ -7,13 +7,13 @@
 
 namespace muster::sim::nodes {
 
-std::string setting_of(const descriptor::server_plan& plan) {
+std::string setting_of(const grid::catalog::descriptor::server_plan& plan) {
   const auto& properties = plan.communicators.front().properties;
-  return std::ranges::find(properties, setting_name, &descriptor::property::name)->value;
+  return std::ranges::find(properties, setting_name, &grid::catalog::descriptor::property::name)->value;
 }
 
 machine::machine(run_state& run, const history& catalog_history, replica_list& replicas, std::size_t number,
-                 std::function<void(const grid_node::process_ended&)> on_ended)
+                 std::function<void(const grid::node::process_ended&)> on_ended)
     : run_{run},
       history_{catalog_history},
       replicas_{replicas},
@@ -23,31 +23,31 @@ machine::machine(run_state& run, const history& catalog_history, replica_list& r
 
 // --- Actions and calls of the node ---
 
-grid_node::action_done machine::perform(const grid_node::host_action& action) {
+grid::node::action_done machine::perform(const grid::node::host_action& action) {
   const auto& server = action.server;
-  grid_node::action_done done{server, action.ticket};
-  if (const auto* signal = std::get_if<grid_node::signal_process>(&action.content)) {
+  grid::node::action_done done{server, action.ticket};
+  if (const auto* signal = std::get_if<grid::node::signal_process>(&action.content)) {
     if (signal->signal == "SIGKILL") end_process(server, /*has_failed=*/false);
     if (signal->signal == "SIGTERM") shut_down(server);
     if (signal->signal == "SIGKILL" || (signal->signal == "SIGTERM" && !run_.fails_by_chance())) end_leftover(server);
-  } else if (std::holds_alternative<grid_node::note_registration>(action.content)) {
+  } else if (std::holds_alternative<grid::node::note_registration>(action.content)) {
     if (processes_.contains(server)) done.pid = processes_.at(server).pid;
-  } else if (const auto* install = std::get_if<grid_node::install_server>(&action.content)) {
+  } else if (const auto* install = std::get_if<grid::node::install_server>(&action.content)) {
     auto& files = directories_[server];
     files.installed_plan = install->plan;
     // The server's first command-line option is its `desired_server::generation`.
     files.generation = std::max<std::uint64_t>(files.generation, std::stoull(install->plan->options.front()));
   } else if (run_.fails_by_chance()) {
     done.failure = error{errc::unavailable, "the host has failed"};
-  } else if (const auto* start = std::get_if<grid_node::spawn_process>(&action.content)) {
+  } else if (const auto* start = std::get_if<grid::node::spawn_process>(&action.content)) {
     if (run_.clock.now() < start->deadline) {
       done.pid = spawn(*start->plan);
     } else {
       done.failure = error{errc::timed_out, "the start is too late"};
     }
-  } else if (const auto* grid = std::get_if<grid_node::store_grid>(&action.content)) {
-    grid_ = node_protocol::decode_known_grid(grid->content).value();
-  } else if (const auto* store = std::get_if<grid_node::store_enabled>(&action.content)) {
+  } else if (const auto* grid = std::get_if<grid::node::store_grid>(&action.content)) {
+    grid_ = grid::node::protocol::decode_known_grid(grid->content).value();
+  } else if (const auto* store = std::get_if<grid::node::store_enabled>(&action.content)) {
     directories_[server].is_enabled = store->is_enabled;
   } else {
     erase_directory(server);
@@ -55,13 +55,13 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
   return done;
 }
 
-grid_node::call_done machine::perform(const grid_node::remote_call& call) {
-  const auto is_reachable_at = [&](const catalog::encoded_proxy& proxy) {
+grid::node::call_done machine::perform(const grid::node::remote_call& call) {
+  const auto is_reachable_at = [&](const grid::catalog::encoded_proxy& proxy) {
     return processes_.contains(call.server) && proxy == proxy_at(processes_.at(call.server).pid);
   };
-  const auto* stop = std::get_if<grid_node::shut_down_process>(&call.content);
-  const auto* update = std::get_if<grid_node::set_properties>(&call.content);
-  grid_node::call_done done{call.server, call.ticket};
+  const auto* stop = std::get_if<grid::node::shut_down_process>(&call.content);
+  const auto* update = std::get_if<grid::node::set_properties>(&call.content);
+  grid::node::call_done done{call.server, call.ticket};
   if (stop != nullptr && is_reachable_at(stop->process)) {
     shut_down(call.server);
   } else if (update != nullptr && is_reachable_at(update->process)) {
@@ -72,9 +72,9 @@ grid_node::call_done machine::perform(const grid_node::remote_call& call) {
   return done;
 }
 
-std::vector<grid_node::found_server> machine::scan() {
+std::vector<grid::node::found_server> machine::scan() {
   if (run_.defect == sabotage::overlooks_leftovers) last_overlooked_pid_ = last_pid_;
-  std::vector<grid_node::found_server> found;
+  std::vector<grid::node::found_server> found;
   found.reserve(directories_.size());
   for (const auto& [server, files] : directories_) {
     std::int32_t pid = processes_.contains(server) ? processes_.at(server).pid : 0;
@@ -98,7 +98,7 @@ void machine::erase_directory(const std::string& server) {
 
 // --- Processes ---
 
-std::int32_t machine::spawn(const descriptor::server_plan& plan) {
+std::int32_t machine::spawn(const grid::catalog::descriptor::server_plan& plan) {
   const auto pid = ++last_pid_;
   const auto installed_plan = directories_[plan.id].installed_plan;
   if (!installed_plan) {
@@ -108,13 +108,14 @@ std::int32_t machine::spawn(const descriptor::server_plan& plan) {
     run_.report_violation("{} starts a second process of {}", name_, plan.id);
   }
   send_registration(
-      plan.id, pid, node_protocol::register_process{plan.id, proxy_at(pid)}, [this, server = plan.id, pid] {
-        send_registration(server, pid, node_protocol::register_adapter{server, server, proxy_at(pid)}, [] {});
+      plan.id, pid, grid::node::protocol::register_process{plan.id, proxy_at(pid)}, [this, server = plan.id, pid] {
+        send_registration(server, pid, grid::node::protocol::register_adapter{server, server, proxy_at(pid)}, [] {});
       });
   return pid;
 }
 
-void machine::send_registration(const std::string& server, std::int32_t pid, const node_protocol::command& command,
+void machine::send_registration(const std::string& server, std::int32_t pid,
+                                const grid::node::protocol::command& command,
                                 const std::function<void()>& on_registered) {
   // Sometimes the process stalls for up to 8 s, which can exceed the node's activation timeout of 4 s.
   const duration delay_max = run_.fails_by_chance() ? std::chrono::seconds{8} : run_.settings.host_delay_max;
@@ -144,7 +145,7 @@ void machine::shut_down(const std::string& server) {
   };
   if (auto* sim_replica = any_running(replicas_, run_.random)) {
     // A `register_adapter` without a proxy unregisters the adapter.
-    sim_replica->request(server, node_protocol::register_adapter{server, server}, exit_later);
+    sim_replica->request(server, grid::node::protocol::register_adapter{server, server}, exit_later);
   } else {
     exit_later(/*has_unregistered=*/false);
   }
@@ -153,7 +154,7 @@ void machine::shut_down(const std::string& server) {
 void machine::end_process(const std::string& server, bool has_failed) {
   const auto ended = processes_.extract(server);
   if (!ended) return;
-  grid_node::process_ended report{server, has_failed, has_failed ? "exit code 1" : "exit code 0", !has_failed};
+  grid::node::process_ended report{server, has_failed, has_failed ? "exit code 1" : "exit code 0", !has_failed};
   if (run_.fails_by_chance()) leftovers_.emplace(server, leftover{ended.mapped().pid, report});
   report.has_leftovers = leftovers_.contains(server);
   if (ended.mapped().pid > last_overlooked_pid_) on_ended_(report);

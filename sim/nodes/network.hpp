@@ -65,8 +65,8 @@ class stream {
 };
 
 struct connection {
-  stream<node_protocol::to_replica> to_replica;
-  stream<node_protocol::to_node> to_node;
+  stream<grid::node::protocol::to_replica> to_replica;
+  stream<grid::node::protocol::to_node> to_node;
 };
 
 /// All connections of a run. The machines are numbered: first the replicas, then the nodes.

@@ -10,8 +10,8 @@ namespace {
 /// The longest chain of timeouts for one request: a stop (4 s), a kill that has no effect (10 s), and a start (5 s).
 constexpr duration answer_time_max = std::chrono::seconds{20};
 
-std::string server_of(const node_protocol::command& command) {
-  using namespace node_protocol;
+std::string server_of(const grid::node::protocol::command& command) {
+  using namespace grid::node::protocol;
   return std::visit(
       []<typename Command>(const Command& content) {
         if constexpr (std::is_same_v<Command, activate_adapter> || std::is_same_v<Command, start_server> ||
@@ -39,15 +39,15 @@ node::node(run_state& run, const history& catalog_history, replica_list& replica
 
 void node::start() {
   run_.log_line(machine_.name(), "** starts");
-  grid_node::options settings{.facts = {.name = machine_.name(), .data_directory = "/data"},
-                              .incarnation = uuid::random(run_.random),
-                              .wait_time = std::chrono::seconds{4},
-                              .disable_on_failure = run_.settings.disable_on_failure,
-                              .traces_servers = true,
-                              .traces_adapters = true,
-                              .traces_replicas = true,
-                              .grid = machine_.grid()};
-  core_ = std::make_unique<grid_node::node>(std::move(settings), machine_.scan(), run_.random, run_.clock.now());
+  grid::node::options settings{.facts = {.name = machine_.name(), .data_directory = "/data"},
+                               .incarnation = uuid::random(run_.random),
+                               .wait_time = std::chrono::seconds{4},
+                               .disable_on_failure = run_.settings.disable_on_failure,
+                               .traces_servers = true,
+                               .traces_adapters = true,
+                               .traces_replicas = true,
+                               .grid = machine_.grid()};
+  core_ = std::make_unique<grid::node::node>(std::move(settings), machine_.scan(), run_.random, run_.clock.now());
   turn();
   if (run_.defect != sabotage::overlooks_leftovers) check_adoption();  // that one tests another check
 }
@@ -56,8 +56,9 @@ void node::check_adoption() {
   const auto statuses = core_->statuses();
   for (const auto& [server, pid] : std::exchange(active_at_end_, {})) {
     if (!machine_.is_running(server, pid)) continue;
-    const auto found = std::ranges::find(statuses, pid, &node_protocol::server_status::pid);
-    if (found == statuses.end() || found->state != node_protocol::server_state::active || found->adapters.empty()) {
+    const auto found = std::ranges::find(statuses, pid, &grid::node::protocol::server_status::pid);
+    if (found == statuses.end() || found->state != grid::node::protocol::server_state::active ||
+        found->adapters.empty()) {
       run_.report_violation("{} has not adopted {} with its endpoints", machine_.name(), server);
     }
   }
@@ -84,7 +85,7 @@ void node::kill() {
   run_.log_line(machine_.name(), "** ends");
   is_stopping_ = false;
   for (const auto& status : core_->statuses()) {
-    if (status.state == node_protocol::server_state::active) active_at_end_[status.id] = status.pid;
+    if (status.state == grid::node::protocol::server_state::active) active_at_end_[status.id] = status.pid;
   }
   core_.reset();
   ++incarnation_;
@@ -152,7 +153,7 @@ void node::turn() {
   kill();
 }
 
-void node::handle_process_ended(const grid_node::process_ended& ended) {
+void node::handle_process_ended(const grid::node::process_ended& ended) {
   if (core_) {
     input_in_order(last_event_times_[ended.server],
                    [this, ended] { core_->handle_process_ended(ended, run_.clock.now()); });
@@ -178,12 +179,12 @@ void node::search_replicas() {
   for (node_index peer = 0; peer < replicas_.size(); ++peer) {
     if (!replicas_[peer].is_running() || network_.cuts().is_cut(index_, peer)) continue;
     input_at(run_.clock.now() + run_.delay(run_.settings.network_delay_max), [this, peer] {
-      core_->handle_replica_found(replicas_[peer].address(), grid_node::found_by::configuration, run_.clock.now());
+      core_->handle_replica_found(replicas_[peer].address(), grid::node::found_by::configuration, run_.clock.now());
     });
   }
 }
 
-void node::connect(const grid_node::new_link& request) {
+void node::connect(const grid::node::new_link& request) {
   const auto peer = std::ranges::find(replicas_, request.replica, &replica::address);
   auto& conn = network_.connect(index_, static_cast<node_index>(peer - replicas_.begin()));
   links_.emplace(request.link, open_link{&conn});
@@ -198,7 +199,7 @@ void node::connect(const grid_node::new_link& request) {
   }
 }
 
-void node::receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message) {
+void node::receive(grid::node::protocol::link_id link, std::optional<grid::node::protocol::to_node> message) {
   if (!links_.contains(link)) return;
   timer_.wake();
   if (!message) {
@@ -206,11 +207,11 @@ void node::receive(node_protocol::link_id link, std::optional<node_protocol::to_
     core_->handle_closed(link, "the connection has closed", run_.clock.now());
     return;
   }
-  if (const auto* request = std::get_if<node_protocol::request>(&*message)) expect_answer(link, *request);
+  if (const auto* request = std::get_if<grid::node::protocol::request>(&*message)) expect_answer(link, *request);
   core_->handle_message(link, *std::move(message), run_.clock.now());
 }
 
-void node::expect_answer(node_protocol::link_id link, const node_protocol::request& request) {
+void node::expect_answer(grid::node::protocol::link_id link, const grid::node::protocol::request& request) {
   const auto server = server_of(request.content);
   links_.at(link).unanswered.emplace(request.id, server);
   if (!hangs(server)) return;
@@ -221,10 +222,10 @@ void node::expect_answer(node_protocol::link_id link, const node_protocol::reque
   });
 }
 
-void node::send(grid_node::outgoing message) {
+void node::send(grid::node::outgoing message) {
   const auto found = links_.find(message.link);
   if (found == links_.end()) return;
-  const auto* reply = std::get_if<node_protocol::reply>(&message.message);
+  const auto* reply = std::get_if<grid::node::protocol::reply>(&message.message);
   if (reply != nullptr && run_.defect == sabotage::waits_for_files && hangs(found->second.unanswered[reply->request])) {
     return;
   }

@@ -9,7 +9,7 @@
 
 namespace muster::sim::nodes {
 
-/// Simulates the process of a grid node. It runs the real `grid_node::node`, called the core, on a simulated machine.
+/// Simulates the process of a grid node. It runs the real `grid::node::node`, called the core, on a simulated machine.
 /// It checks that the core answers no request twice, and that files that hang block neither a caller nor a shutdown.
 class node {
  public:
@@ -25,7 +25,7 @@ class node {
   void hang_files(const std::string& server, duration length);
 
   /// Null while the node does not run.
-  [[nodiscard]] const grid_node::node* core() const noexcept { return core_.get(); }
+  [[nodiscard]] const grid::node::node* core() const noexcept { return core_.get(); }
   [[nodiscard]] machine& host() noexcept { return machine_; }
   [[nodiscard]] const machine& host() const noexcept { return machine_; }
   /// Whether the node still owes a reply to a replica, on a connection that is open.
@@ -42,13 +42,13 @@ class node {
   void turn();  ///< carries out the pending effects of the core
   void check_adoption();
   void expect_end();
-  void expect_answer(node_protocol::link_id link, const node_protocol::request& request);
+  void expect_answer(grid::node::protocol::link_id link, const grid::node::protocol::request& request);
   [[nodiscard]] bool hangs(const std::string& server) const;
-  void connect(const grid_node::new_link& request);
-  void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
-  void send(grid_node::outgoing message);
+  void connect(const grid::node::new_link& request);
+  void receive(grid::node::protocol::link_id link, std::optional<grid::node::protocol::to_node> message);
+  void send(grid::node::outgoing message);
   void search_replicas();
-  void handle_process_ended(const grid_node::process_ended& ended);
+  void handle_process_ended(const grid::node::process_ended& ended);
   /// Passes an input to the core at `time`, unless the node's process has ended by then.
   void input_at(instant time, task input);
   /// Runs the input after a random delay, but not before `last_time`. Updates `last_time` to the chosen time, so that
@@ -65,9 +65,9 @@ class node {
   std::uint64_t end_expectations_{0};                  ///< counts the calls of `expect_end`; only the latest applies
   turn_timer timer_;
 
-  std::unique_ptr<grid_node::node> core_;
+  std::unique_ptr<grid::node::node> core_;
   std::uint64_t incarnation_{0};  ///< how many times the node's process has ended
-  std::map<node_protocol::link_id, open_link> links_;
+  std::map<grid::node::protocol::link_id, open_link> links_;
   std::map<std::string, instant> last_action_times_;  ///< by server: when the machine performs the core's latest action
   std::map<std::string, instant> last_event_times_;   ///< by server: when the core gets the machine's latest event
   std::map<std::string, instant> hangs_until_;        ///< by server

@@ -10,8 +10,8 @@ namespace {
 // applies to starting or stopping a server whose node has not yet reported the server's own timeouts.
 constexpr duration answer_timeout = std::chrono::seconds{90};
 
-catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
-  return answer.is_found() ? catalog::encoded_proxy::read(answer.proxy).value() : catalog::encoded_proxy{};
+grid::catalog::encoded_proxy proxy_of(const grid::locator::locate_result& answer) {
+  return answer.is_found() ? grid::catalog::encoded_proxy::read(answer.proxy).value() : grid::catalog::encoded_proxy{};
 }
 
 }  // namespace
@@ -29,8 +29,8 @@ replica::replica(run_state& run, const history& catalog_history, node_index inde
 void replica::start() {
   if (is_running()) return;
   run_.log_line(name_, "** starts");
-  tracker_ = std::make_unique<deployment::node_tracker>(
-      deployment::options{.replica_name = name_, .logs_nodes = true, .session_timeout = run_.settings.session_timeout});
+  tracker_ = std::make_unique<grid::deployment::node_tracker>(grid::deployment::options{
+      .replica_name = name_, .logs_nodes = true, .session_timeout = run_.settings.session_timeout});
   if (history_.master() == index_) {
     catch_up(history_.last_serial());
     return;
@@ -79,12 +79,12 @@ void replica::publish_catalog() {
 // --- Links ---
 
 void replica::accept(connection& conn) {
-  const node_protocol::link_id link{++last_number_};
+  const grid::node::protocol::link_id link{++last_number_};
   links_.emplace(link, &conn);
   conn.to_replica.receiver = [this, link](auto message) { receive(link, std::move(message)); };
 }
 
-void replica::receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message) {
+void replica::receive(grid::node::protocol::link_id link, std::optional<grid::node::protocol::to_replica> message) {
   if (!links_.contains(link)) return;
   timer_.wake();
   if (!message) {
@@ -92,7 +92,7 @@ void replica::receive(node_protocol::link_id link, std::optional<node_protocol::
     tracker_->handle_closed(link, run_.clock.now());
     return;
   }
-  const bool is_report = std::holds_alternative<node_protocol::report>(*message);
+  const bool is_report = std::holds_alternative<grid::node::protocol::report>(*message);
   if (is_report && run_.defect == sabotage::loses_reports && run_.random.chance(1, 5)) return;
   tracker_->handle_message(link, {fmt::format("link {}", link)}, *std::move(message), run_.clock.now());
 }
@@ -115,8 +115,8 @@ void replica::turn() {
   timer_.wake_at(tracker_->next_deadline());
 }
 
-void replica::send(deployment::outgoing message) {
-  if (auto* assignment = std::get_if<node_protocol::assignment>(&message.content)) {
+void replica::send(grid::deployment::outgoing message) {
+  if (auto* assignment = std::get_if<grid::node::protocol::assignment>(&message.content)) {
     if (run_.defect == sabotage::loses_plans && !assignment->is_complete) assignment->servers.clear();
     if (run_.defect == sabotage::removes_dropped) {
       // A node keeps the data of a `dropped` server, but deletes that of a `removed` one.
@@ -130,7 +130,7 @@ void replica::send(deployment::outgoing message) {
 
 // --- Calls ---
 
-void replica::request(const std::string& server, node_protocol::command command, const call_done& done) {
+void replica::request(const std::string& server, grid::node::protocol::command command, const call_done& done) {
   if (const auto* deployed = view_.state.find_server(server)) {
     tracker_->handle_request(register_call(done), deployed->entry.node, std::move(command), run_.clock.now());
   } else {
@@ -140,15 +140,15 @@ void replica::request(const std::string& server, node_protocol::command command,
 
 void replica::locate(const std::string& id, const locate_done& done) {
   bytes merge_buffer;
-  auto lookup = resolver_.find_adapter(view_, id, locator::encoding::v1_1, run_.random, merge_buffer);
+  auto lookup = resolver_.find_adapter(view_, id, grid::locator::encoding::v1_1, run_.random, merge_buffer);
   if (!lookup.should_wait()) {
     done(proxy_of(lookup));
     return;
   }
   const auto caller = register_call([this, id, done, first = lookup.to_activate.chosen()](bool /*has_succeeded*/) {
     bytes buffer;
-    done(proxy_of(
-        locator::resolver::find_adapter_again(view_, id, locator::encoding::v1_1, run_.random, buffer, {first})));
+    done(proxy_of(grid::locator::resolver::find_adapter_again(view_, id, grid::locator::encoding::v1_1, run_.random,
+                                                              buffer, {first})));
   });
   tracker_->handle_locate(caller, id, std::move(lookup.to_activate), run_.clock.now());
 }
@@ -157,8 +157,8 @@ void replica::await_applied() {
   tracker_->handle_await_applied(register_call([](bool) {}), position_.serial, run_.clock.now());
 }
 
-deployment::ticket replica::register_call(call_done done) {
-  const deployment::ticket caller{++last_number_};
+grid::deployment::ticket replica::register_call(call_done done) {
+  const grid::deployment::ticket caller{++last_number_};
   calls_.emplace(caller, std::move(done));
   run_.clock.after(answer_timeout, [this, caller] {
     if (calls_.contains(caller)) run_.report_violation("{} has left call {} without an answer", name_, caller);
@@ -167,7 +167,7 @@ deployment::ticket replica::register_call(call_done done) {
   return caller;
 }
 
-void replica::answer(deployment::ticket caller, bool has_succeeded) {
+void replica::answer(grid::deployment::ticket caller, bool has_succeeded) {
   if (run_.defect == sabotage::loses_answers && run_.random.chance(1, 20)) return;
   const auto call = calls_.extract(caller);
   if (call.empty()) {

@@ -20,7 +20,7 @@ class replica {
  public:
   using call_done = std::function<void(bool has_succeeded)>;
   /// Is called with the located proxy, or with the null proxy if the locate request fails.
-  using locate_done = std::function<void(const catalog::encoded_proxy&)>;
+  using locate_done = std::function<void(const grid::catalog::encoded_proxy&)>;
 
   replica(run_state& run, const history& catalog_history, node_index index);
 
@@ -33,41 +33,41 @@ class replica {
 
   // Call the following three functions only while the replica runs.
   /// Sends the command to the server's node, according to this replica's catalog.
-  void request(const std::string& server, node_protocol::command command, const call_done& done);
+  void request(const std::string& server, grid::node::protocol::command command, const call_done& done);
   void locate(const std::string& id, const locate_done& done);
   /// Starts a call that waits until the nodes have applied the latest change in this replica's catalog.
   void await_applied();
 
   [[nodiscard]] bool is_running() const noexcept { return tracker_ != nullptr; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
-  [[nodiscard]] const catalog::encoded_proxy& address() const noexcept { return address_; }
-  [[nodiscard]] const deployment::grid_state& grid_state() const noexcept { return grid_state_; }
+  [[nodiscard]] const grid::catalog::encoded_proxy& address() const noexcept { return address_; }
+  [[nodiscard]] const grid::deployment::grid_state& grid_state() const noexcept { return grid_state_; }
   [[nodiscard]] bool has_open_calls() const noexcept { return !calls_.empty(); }
   [[nodiscard]] std::uint64_t successful_calls() const noexcept { return successful_calls_; }
 
  private:
   void publish_catalog();
-  void receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message);
+  void receive(grid::node::protocol::link_id link, std::optional<grid::node::protocol::to_replica> message);
   void turn();  ///< carries out the pending effects of the tracker
-  void send(deployment::outgoing message);
-  [[nodiscard]] deployment::ticket register_call(call_done done);
-  void answer(deployment::ticket caller, bool has_succeeded);
+  void send(grid::deployment::outgoing message);
+  [[nodiscard]] grid::deployment::ticket register_call(call_done done);
+  void answer(grid::deployment::ticket caller, bool has_succeeded);
 
   run_state& run_;
   const history& history_;
   node_index index_;
   std::string name_;
-  catalog::encoded_proxy address_;
+  grid::catalog::encoded_proxy address_;
   turn_timer timer_;
   observer observer_{run_};
-  node_protocol::position position_;
+  grid::node::protocol::position position_;
 
-  std::unique_ptr<deployment::node_tracker> tracker_;
-  deployment::grid_state grid_state_;
-  locator::view view_;
-  locator::resolver resolver_;
-  std::map<node_protocol::link_id, connection*> links_;
-  std::map<deployment::ticket, call_done> calls_;
+  std::unique_ptr<grid::deployment::node_tracker> tracker_;
+  grid::deployment::grid_state grid_state_;
+  grid::locator::view view_;
+  grid::locator::resolver resolver_;
+  std::map<grid::node::protocol::link_id, connection*> links_;
+  std::map<grid::deployment::ticket, call_done> calls_;
   std::uint64_t last_number_{0};  ///< the latest link id or ticket; both come from this counter
   std::uint64_t successful_calls_{0};
 };

@@ -8,13 +8,13 @@
 namespace muster::sim::nodes {
 namespace {
 
-void run_for(grid& sim, duration time) {
+void run_for(simulated_grid& sim, duration time) {
   const auto end = sim.clock().now() + time;
   while (sim.clock().now() < end && sim.step()) {
   }
 }
 
-void end_faults_and_converge(grid& sim) {
+void end_faults_and_converge(simulated_grid& sim) {
   using std::chrono::seconds;
   sim.run.log_line("sim", "** the faults end");
   sim.run.faults_have_ended = true;
@@ -29,7 +29,7 @@ void end_faults_and_converge(grid& sim) {
 }
 
 void expect_located(run_state& run, replica& sim_replica, const machine& host, const std::string& server) {
-  sim_replica.locate(server, [&run, &sim_replica, &host, server](const catalog::encoded_proxy& proxy) {
+  sim_replica.locate(server, [&run, &sim_replica, &host, server](const grid::catalog::encoded_proxy& proxy) {
     const auto process = host.processes().find(server);
     if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
       run.report_violation("{} cannot locate {}", sim_replica.name(), server);
@@ -37,7 +37,7 @@ void expect_located(run_state& run, replica& sim_replica, const machine& host, c
   });
 }
 
-void kill_master_and_locate_all(grid& sim) {
+void kill_master_and_locate_all(simulated_grid& sim) {
   if (sim.replicas.size() > 1) sim.replicas[sim.catalog_history.master()].kill();
   for (const auto& sim_node : sim.nodes) {
     for (const auto& status : sim_node.core()->statuses()) {
@@ -67,7 +67,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   out.scenario = settings.describe();
   run.log_line("sim", "seed {}: {}", seed, out.scenario);
 
-  grid sim{run};
+  simulated_grid sim{run};
   start_workload(sim);
   start_faults(sim);
   run_for(sim, settings.fault_phase);

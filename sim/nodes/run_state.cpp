@@ -29,6 +29,6 @@ void turn_timer::wake_at(instant time) {
   });
 }
 
-catalog::encoded_proxy proxy_at(std::int32_t port) { return locator::testing::dummy({port}); }
+grid::catalog::encoded_proxy proxy_at(std::int32_t port) { return grid::locator::testing::dummy({port}); }
 
 }  // namespace muster::sim::nodes

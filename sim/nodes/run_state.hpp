@@ -53,6 +53,6 @@ class turn_timer {
 };
 
 /// Returns an Ice proxy with the given port, as the address of a simulated replica or server process.
-[[nodiscard]] catalog::encoded_proxy proxy_at(std::int32_t port);
+[[nodiscard]] grid::catalog::encoded_proxy proxy_at(std::int32_t port);
 
 }  // namespace muster::sim::nodes

@@ -10,14 +10,14 @@ namespace muster::sim::peers {
 
 namespace {
 
-using actor_kernel::endpoint;
-using actor_kernel::endpoint_ptr;
+using actor_kernel::ref_target;
+using actor_kernel::ref_target_ptr;
 
-/// An endpoint (what an actor ref points to) without an actor system. It accepts no messages and cannot be stopped.
-class bare_endpoint : public endpoint {
+/// A ref target (what an actor ref points to) without an actor system. It accepts no messages and cannot be stopped.
+class bare_target : public ref_target {
  public:
-  explicit bare_endpoint(actor_address address)
-      : endpoint{std::move(address.path), address.incarnation, local_hash(address.incarnation)},
+  explicit bare_target(actor_address address)
+      : ref_target{std::move(address.path), address.incarnation, local_hash(address.incarnation)},
         node_{std::move(address.node)} {}
 
   [[nodiscard]] actor_node node() const override { return node_; }
@@ -29,21 +29,21 @@ class bare_endpoint : public endpoint {
     return nullptr;
   }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
-  void add_watcher(const endpoint_ptr&) override {}
-  void remove_watcher(const endpoint_ptr&) override {}
+  void add_watcher(const ref_target_ptr&) override {}
+  void remove_watcher(const ref_target_ptr&) override {}
 
  private:
   const actor_node node_;
 };
 
-class watcher final : public bare_endpoint {
+class watcher final : public bare_target {
  public:
   watcher(watch_number number, std::shared_ptr<std::vector<watch_number>> terminated)
-      : bare_endpoint{{{}, "/user/watcher", actor_incarnation{number}}},
+      : bare_target{{{}, "/user/watcher", actor_incarnation{number}}},
         number_{number},
         terminated_{std::move(terminated)} {}
 
-  void handle_terminated(const endpoint_ptr&) override { terminated_->push_back(number_); }
+  void handle_terminated(const ref_target_ptr&) override { terminated_->push_back(number_); }
 
  private:
   const watch_number number_;
@@ -78,7 +78,7 @@ bool actors::set_watch(const cluster::local_watch& request) {
 }
 
 death_watch actors::begin_watch(watch_number number, const actor_address& target) {
-  death_watch watch{endpoint_ptr{new bare_endpoint{target}}, endpoint_ptr{new watcher{number, terminated_}}};
+  death_watch watch{ref_target_ptr{new bare_target{target}}, ref_target_ptr{new watcher{number, terminated_}}};
   watches_.emplace(number, watch);
   return watch;
 }

@@ -11,7 +11,7 @@ namespace muster::sim::peers {
 using cluster::member_event_kind;
 using cluster::phase;
 using cluster::ready;
-using cluster::registration_news;
+using cluster::registration_update;
 using cluster::to_node;
 using cluster::to_origin;
 
@@ -74,12 +74,12 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   }
   check_members(state, core, effects);
   check_reachability(state, core, effects);
-  check_changes(state, core, effects.news);
+  check_changes(state, core, effects.registrations);
   check_frames(state, effects);
   check_bounds(state, core);
   record_coverage(state, core, effects);
   messages_.check();
-  if (!effects.news.empty()) state.listings->expect_remote_sum(state.remote_sum);
+  if (!effects.registrations.empty()) state.listings->expect_remote_sum(state.remote_sum);
 }
 
 bool checker::has_successor_at_address(const actor_node& node) const {
@@ -280,20 +280,20 @@ void checker::report_declared_down(node_index index, const cluster::node_core& c
 }
 
 void checker::check_reachability(view& state, const cluster::node_core& core, const ready& effects) {
-  using reach = registration_news::reach;
-  const registration_news& news = effects.news;
+  using reach = registration_update::reach;
+  const registration_update& update = effects.registrations;
   std::map<std::string, reach> last_reach;
-  for (const auto& node_entry : news.nodes) {
+  for (const auto& node_entry : update.nodes) {
     last_reach[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.state;
   }
-  // A member may depart and return in one turn, as during a rejoin. It is then reachable, even if `news` says gone.
+  // A member may depart and return in one turn, as during a rejoin. It is then reachable, even if `update` says gone.
   std::set<std::string> came_up;
   for (const auto& event : effects.events) {
     const std::string name = fmt::format("{}#{}", event.node.name, event.node.incarnation);
     if (event.kind == member_event_kind::up) came_up.insert(name);
     if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) came_up.erase(name);
   }
-  for (const auto& node_entry : news.nodes) {
+  for (const auto& node_entry : update.nodes) {
     const auto found = state.members.find(node_entry.node.name);
     const bool is_member =
         found != state.members.end() && found->second.incarnation == node_entry.node.incarnation.value();
@@ -349,15 +349,15 @@ void checker::apply_change(view& state, const gossip::change& change) {
           change.origin, change.key);
 }
 
-void checker::check_changes(view& state, const cluster::node_core& core, const registration_news& news) {
-  for (const auto& change : news.changes) apply_change(state, change);
+void checker::check_changes(view& state, const cluster::node_core& core, const registration_update& update) {
+  for (const auto& change : update.changes) apply_change(state, change);
   const auto& registrations = core.registrations();
   // An unchanged root hash means that this node has the same version of each origin's registrations as before.
   const bool is_root_unchanged = registrations.root_hash() == state.root_hash;
   state.root_hash = registrations.root_hash();
-  if (is_root_unchanged && news.changes.empty() && news.nodes.empty()) return;
+  if (is_root_unchanged && update.changes.empty() && update.nodes.empty()) return;
   check_origins(state, core);
-  check_reappearances(state, news);
+  check_reappearances(state, update);
 }
 
 void checker::check_origins(view& state, const cluster::node_core& core) {
@@ -407,9 +407,9 @@ void checker::check_origin(view& state, const cluster::node_core& core, const go
   origin.version = status.version;
 }
 
-void checker::check_reappearances(view& state, const registration_news& news) {
+void checker::check_reappearances(view& state, const registration_update& update) {
   if (settings_.has_tight_bounds()) return;  // A size limit may have hidden a registration for a while.
-  for (const auto& change : news.changes) {
+  for (const auto& change : update.changes) {
     const gossip::registration registration{change.key, change.entry};
     const auto origin = state.origins.find(change.origin);
     if (origin == state.origins.end()) continue;

@@ -31,7 +31,7 @@ namespace muster::sim::peers {
 ///    for which a node remembers a removed incarnation.
 /// 3. A vanished registration returns only if its origin registers it again.
 /// 4. Each incarnation is up, then alternately unreachable and reachable, then left or removed. The member list and the
-///    `registration_news` agree with these events.
+///    `registration_update` agree with these events.
 /// 5. An actor message is delivered at most once, in order, to the intended incarnation.
 /// 6. Frames, members, registrations and remembered removals stay within their bounds.
 /// 7. Listings are correct: listing_checker.hpp.
@@ -151,11 +151,11 @@ class checker {
   /// such nodes to lose messages.
   void report_declared_down(node_index index, const cluster::node_core& core, const cluster::ready& effects);
   void check_reachability(view& state, const cluster::node_core& core, const cluster::ready& effects);
-  void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);
+  void check_changes(view& state, const cluster::node_core& core, const cluster::registration_update& update);
   void apply_change(view& state, const gossip::change& change);
   void check_origins(view& state, const cluster::node_core& core);
   void check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status);
-  void check_reappearances(view& state, const cluster::registration_news& news);
+  void check_reappearances(view& state, const cluster::registration_update& update);
   void check_frames(view& state, const cluster::ready& effects);
   void check_bounds(view& state, const cluster::node_core& core);
   void record_coverage(view& state, const cluster::node_core& core, const cluster::ready& effects);

@@ -34,7 +34,7 @@ TEST(checker_of_peers, reports_how_many_visible_registrations_come_from_an_unkno
   }
   // Forge the effects of node a: it shows a registration of node b without having met node b.
   cluster::ready effects = cores[0]->poll_ready(clock.now());
-  effects.news.changes.push_back({api.key, cores[1]->registrations().self(), api.entry, /*vanished=*/false});
+  effects.registrations.changes.push_back({api.key, cores[1]->registrations().self(), api.entry, /*vanished=*/false});
   checks.on_turn(0, *cores[0], effects);
   EXPECT_TRUE(checks.violation().starts_with("a: 1 registrations of b")) << checks.violation();
 }

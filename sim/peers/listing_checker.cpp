@@ -1,12 +1,12 @@
 #include "sim/peers/listing_checker.hpp"
 
+#include "muster/cluster/identity.hpp"
 #include "sim/digest.hpp"
 #include "sim/peers/ledger.hpp"
 
 namespace muster::sim::peers {
 
 using receptionist::listing_table;
-using receptionist::reachability;
 using receptionist::row;
 using receptionist::snapshot_ptr;
 
@@ -49,10 +49,8 @@ void listing_checker::apply_change(const any_key& key, const row_id& id, bool va
   changed_keys_.insert(key);
 }
 
-void listing_checker::set_reachability(const reachability& reach) {
-  const bool is_unreachable = reach.status == reachability::state::unreachable;
-  const bool has_changed =
-      is_unreachable ? unreachable_.insert(reach.origin).second : unreachable_.erase(reach.origin) > 0;
+void listing_checker::set_reachability(const gossip::origin_id& origin, bool is_unreachable) {
+  const bool has_changed = is_unreachable ? unreachable_.insert(origin).second : unreachable_.erase(origin) > 0;
   if (!has_changed) return;
   for (auto& [key, listing] : listings_) {
     listing.sum.reset();
@@ -64,15 +62,17 @@ void listing_checker::on_local_change(const any_key& key, const gossip::entry& e
   apply_change(key, {own_origin_, entry}, is_withdrawn);
 }
 
-void listing_checker::on_directory_update(const receptionist::directory_update& update) {
-  for (const gossip::change& item : update.changes) {
+void listing_checker::on_store_update(const receptionist::store_update& update) {
+  for (const gossip::change& item : update.registrations.changes) {
     if (item.origin.node != own_origin_.node) apply_change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
   }
-  for (const reachability& reach : update.reachability_changes) {
-    set_reachability(reach);
-    require(reach.status != reachability::state::gone || !row_counts_.contains(reach.origin),
-            "{} is gone, but {} of its registrations are still listed", reach.origin,
-            row_counts_.contains(reach.origin) ? row_counts_.at(reach.origin) : 0);
+  using reach = cluster::registration_update::reach;
+  for (const auto& change : update.registrations.nodes) {
+    const gossip::origin_id origin = cluster::to_origin(change.node);
+    set_reachability(origin, change.state == reach::unreachable);
+    require(change.state != reach::gone || !row_counts_.contains(origin),
+            "{} is gone, but {} of its registrations are still listed", origin,
+            row_counts_.contains(origin) ? row_counts_.at(origin) : 0);
   }
   if (expected_sums_.empty()) return on_violation_("the receptionist got an update that its node did not produce");
   require(expected_sums_.front() == remote_sum_,

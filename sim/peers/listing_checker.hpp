@@ -36,11 +36,11 @@ class listing_checker {
         on_violation_{std::move(on_violation)} {}
 
   /// The cluster node has produced an update for the receptionist. After that update, the hashes of all remote rows
-  /// must add up to `sum`. The matching call of `on_directory_update` checks this.
+  /// must add up to `sum`. The matching call of `on_store_update` checks this.
   void expect_remote_sum(std::uint64_t sum) { expected_sums_.push_back(sum); }
 
   void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
-  void on_directory_update(const receptionist::directory_update& update);
+  void on_store_update(const receptionist::store_update& update);
   void on_subscribed(const any_key& key, subscriber_id subscriber,
                      const receptionist::listing_table::subscribe_result& outcome);
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);
@@ -59,7 +59,7 @@ class listing_checker {
     if (!condition) on_violation_(fmt::format(format, std::forward<Args>(args)...));
   }
   void apply_change(const any_key& key, const row_id& id, bool vanished);
-  void set_reachability(const receptionist::reachability& reach);
+  void set_reachability(const gossip::origin_id& origin, bool is_unreachable);
   /// The checksum depends on the rows and on whether each is reachable.
   [[nodiscard]] std::uint64_t checksum_of(const receptionist::snapshot_ptr& rows);
   [[nodiscard]] std::uint64_t expected_checksum_of(const any_key& key);

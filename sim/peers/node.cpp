@@ -27,18 +27,9 @@ std::string text_of(const event& event) {
   return out;
 }
 
-receptionist::directory_update to_directory_update(const cluster::registration_news& news) {
-  using reach = cluster::registration_news::reach;
-  using state = receptionist::reachability::state;
-  receptionist::directory_update out;
-  out.changes = news.changes;
-  for (const auto& node_entry : news.nodes) {
-    const state status = node_entry.state == reach::reachable     ? state::reachable
-                         : node_entry.state == reach::unreachable ? state::unreachable
-                                                                  : state::gone;
-    out.reachability_changes.push_back({cluster::to_origin(node_entry.node), status});
-  }
-  return out;
+/// The checker of listings models only the registrations and the reachability of other nodes.
+receptionist::store_update to_store_update(const cluster::registration_update& update) {
+  return {{.changes = update.changes, .nodes = update.nodes}};
 }
 
 }  // namespace
@@ -67,8 +58,8 @@ struct node::process {
   instant leave_by{instant_never};  ///< set while the node waits for its links before it leaves
   instant last_due_at_node{};
   instant last_due_at_receptionist{};
-  receptionist::directory_update held_back;  ///< only for `sabotage::reverses_news`
-  std::map<actor_node, instant> joined_at;   ///< only for `sabotage::ignores_newcomers`: when each member was added
+  receptionist::store_update held_back;     ///< only for `sabotage::reverses_news`
+  std::map<actor_node, instant> joined_at;  ///< only for `sabotage::ignores_newcomers`: when each member was added
 
   [[nodiscard]] instant next_deadline() const { return std::min(core->next_deadline(), links->next_deadline()); }
 };
@@ -304,7 +295,7 @@ void node::turn() {
                   to_string(event.kind));
   }
   for (const auto& event : effects.log) env_.log.line(env_.clock.now(), name_, "!! {}", text_of(event));
-  for (const auto& change : effects.news.changes) {
+  for (const auto& change : effects.registrations.changes) {
     env_.log.line(env_.clock.now(), name_, "{} {} {} {}", change.vanished ? "hides" : "shows", change.origin,
                   change.key, change.entry.incarnation);
   }
@@ -348,23 +339,24 @@ void node::apply_effects(const ready& effects) {
   send(effects.frames);
   send(process_->links->poll_frames());
   apply_watch_effects(effects);
-  if (effects.news.empty()) return;
+  if (effects.registrations.empty()) return;
   if (!sabotaged(sabotage::reverses_news)) {
-    post_to_receptionist([update = to_directory_update(effects.news)](process& proc) { proc.driver->handle(update); });
+    post_to_receptionist(
+        [update = to_store_update(effects.registrations)](process& proc) { proc.driver->handle(update); });
     return;
   }
-  post_to_receptionist([this, update = to_directory_update(effects.news)](process& proc) {
-    if (proc.held_back.changes.empty() && env_.random.chance(1, 10)) {
+  post_to_receptionist([this, update = to_store_update(effects.registrations)](process& proc) {
+    if (proc.held_back.registrations.changes.empty() && env_.random.chance(1, 10)) {
       proc.held_back = update;
       return;
     }
     proc.driver->handle(update);
-    if (!proc.held_back.changes.empty()) proc.driver->handle(std::exchange(proc.held_back, {}));
+    if (!proc.held_back.registrations.changes.empty()) proc.driver->handle(std::exchange(proc.held_back, {}));
   });
 }
 
 void node::tamper(ready& effects) {
-  auto& changes = effects.news.changes;
+  auto& changes = effects.registrations.changes;
   if (sabotaged(sabotage::loses_changes)) {
     std::erase_if(changes, [&](const auto&) { return env_.random.chance(1, 50); });
   }
@@ -379,8 +371,8 @@ void node::tamper(ready& effects) {
     changes.push_back(std::move(invented));
   }
   if (sabotaged(sabotage::raises_the_dead)) {
-    const bool is_removal = std::ranges::any_of(effects.news.nodes, [](const auto& node_entry) {
-      return node_entry.state == cluster::registration_news::reach::gone;
+    const bool is_removal = std::ranges::any_of(effects.registrations.nodes, [](const auto& node_entry) {
+      return node_entry.state == cluster::registration_update::reach::gone;
     });
     if (is_removal && !changes.empty() && changes.back().vanished) {
       gossip::change revived = changes.back();

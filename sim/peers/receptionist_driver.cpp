@@ -75,13 +75,14 @@ void receptionist_driver::forget(subscriber_id subscriber) {
 
 void receptionist_driver::find(const any_key& key) { checker_.on_find(key, table_.current(key)); }
 
-void receptionist_driver::handle(const receptionist::directory_update& update) {
-  checker_.on_directory_update(update);
+void receptionist_driver::handle(const receptionist::store_update& update) {
+  checker_.on_store_update(update);
   table_.handle(update);
-  for (const receptionist::reachability& reach : update.reachability_changes) {
-    if (reach.status != receptionist::reachability::state::reachable) known_origins_.erase(reach.origin);
+  for (const auto& change : update.registrations.nodes) {
+    if (change.state == cluster::registration_update::reach::reachable) continue;
+    known_origins_.erase(cluster::to_origin(change.node));
   }
-  for (const gossip::change& change : update.changes) {
+  for (const gossip::change& change : update.registrations.changes) {
     const bool is_addition = !change.vanished;
     if (is_addition && !known_origins_.contains(change.origin)) remote_additions_.push_back(change);
   }

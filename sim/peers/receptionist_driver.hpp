@@ -41,7 +41,7 @@ class receptionist_driver {
 
   // --- inputs from the cluster node ---
 
-  void handle(const receptionist::directory_update& update);
+  void handle(const receptionist::store_update& update);
   /// The cluster node has refused the registration in `change`, because a limit was reached.
   void handle_refusal(const registration_change& change);
 

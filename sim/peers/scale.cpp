@@ -88,10 +88,10 @@ class large_cluster final : private network::receiver {
   void reset_traffic() {
     for (machine& item : nodes_) item.bytes = 0;
   }
-  /// Whether no node has membership news left to send.
+  /// Whether no node has membership updates left to send.
   [[nodiscard]] bool is_gossip_over() const {
     return std::ranges::all_of(
-        nodes_, [](const machine& item) { return !item.core || item.core->membership_status().pending_news == 0; });
+        nodes_, [](const machine& item) { return !item.core || item.core->membership_status().pending_updates == 0; });
   }
   [[nodiscard]] std::uint64_t bytes_of_busiest() const {
     return std::ranges::max_element(nodes_, {}, &machine::bytes)->bytes;
@@ -141,7 +141,7 @@ class large_cluster final : private network::receiver {
     if (host.core->phase() != cluster::phase::ended) {
       for (const auto& event : effects.events) count(event);
     }
-    for (const auto& change : effects.news.changes) counts_.registrations_seen += change.vanished ? 0 : 1;
+    for (const auto& change : effects.registrations.changes) counts_.registrations_seen += change.vanished ? 0 : 1;
     schedule_tick(index);
   }
 

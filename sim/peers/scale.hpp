@@ -17,7 +17,7 @@ struct scale_options {
 /// How far a change had spread at some time.
 struct spread_point {
   double seconds{0};
-  double share{0};  ///< how far the news of the change has spread, from 0 to 1
+  double share{0};  ///< how far the change has spread, from 0 to 1
 };
 
 /// Measures an idle period, or how one change (such as a join) reaches all nodes.

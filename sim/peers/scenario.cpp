@@ -186,7 +186,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
                              .subscribers_total_max = 1 + random.below(12)};
   }
   // In some runs, a node accepts registrations only from the node that made them.
-  if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
+  if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::update_source::origin_only;
   // A greeting tells the receiver that the sender exists, which could hide a defect of the membership protocol. So some
   // runs send no greetings.
   out.greets_newcomers = random.chance(2, 3);
@@ -223,7 +223,7 @@ std::string scenario::describe() const {
       gossip_options.log_bytes_max, gossip_options.push_peers_max, gossip_options.push_fan_out,
       gossip_options.relay_fan_out, gossip_options.transfer_window_chunks, gossip_options.transfers_max,
       gossip_options.registrations_per_origin_max, gossip_options.registrations_max, gossip_options.keys_max,
-      gossip_options.taken_from == gossip::news_source::origin_only ? ", origin_only" : "",
+      gossip_options.taken_from == gossip::update_source::origin_only ? ", origin_only" : "",
       subscriber_bounds.subscribers_per_key_max, subscriber_bounds.subscribers_total_max, ms(safety_duration),
       checks_sides
           ? fmt::format("; sides are checked, shared endpoint {}{}, misrouted {}%", to_string(sharing.leads_to),

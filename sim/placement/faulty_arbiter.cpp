@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "muster/cluster/lease/roster.hpp"
+#include "muster/cluster/lease/lease_record.hpp"
 #include "sim/faults.hpp"
 
 namespace muster::sim::placement {
@@ -74,7 +74,7 @@ result<arbiter::record> faulty_arbiter::execute(const programs::process& client,
 
 // Editing what the nodes write has the effect of dropping a rule from their code.
 std::string faulty_arbiter::sabotaged(const std::string& value) const {
-  auto content = cluster::parse_roster(value).value();
+  auto content = cluster::parse_lease_record(value).value();
   if (defect_ == sabotage::trusts_new_record) content.is_new = false;
   if (defect_ == sabotage::skips_roll_call) content.has_roll_call = false;
   if (defect_ == sabotage::removes_at_once) {

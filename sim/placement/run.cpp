@@ -52,6 +52,7 @@ class placement_workload final : public programs::workload {
     options_.allows_split_brain = defect == sabotage::ignores_majority;
     if (options_.allows_split_brain) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks || defect == sabotage::stops_clocks_of_hosts;
+    run.restarts_alone = defect == sabotage::restarts_alone;
     run.counts_hosts = !run.keeps_majority && !run.has_arbiter();
     options_.idle_timeout = std::chrono::milliseconds{run.random.chance(1, 2) ? 800 : 60'000};
   }

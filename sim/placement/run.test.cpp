@@ -33,7 +33,7 @@ TEST(simulated_placement, fails_if_an_assumption_of_the_majority_of_hosts_is_bro
   }
 }
 
-TEST(simulated_placement, fails_without_any_one_rule_of_the_roster) {
+TEST(simulated_placement, fails_without_any_one_rule_of_the_lease_record) {
   using ::testing::HasSubstr;
   for (const auto defect : {sabotage::ignores_versions, sabotage::removes_at_once, sabotage::trusts_new_record}) {
     EXPECT_THAT(first_violation(defect), HasSubstr("after its successor has started"));

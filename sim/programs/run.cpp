@@ -14,7 +14,7 @@ constexpr duration rejoin_delay_max = 30s;
 /// A node that is left alone must find each of the others unreachable by itself.
 constexpr duration detection_time_per_node = 5s;
 /// Twice the time for which a host relies on a vote. No host waits longer before it does without another.
-constexpr duration takeover_wait = 10s;
+constexpr duration failover_wait = 10s;
 
 /// Runs a series of episodes. Each episode causes a graceful restart or a fault, and waits until the cluster recovers.
 class fault_injector {
@@ -153,6 +153,11 @@ class fault_injector {
                        300us);
     }
     split_off(places);
+    if (run_.restarts_alone) {
+      split_off(bit_of(first_nodes.front()->place));
+      fleet_.kill(*first_nodes.front());
+      fleet_.repair();
+    }
     for (std::uint64_t count = run_.random.below(4); count > 0; --count) {
       run_workload_for(fault_length(run_.random, 12s));
       process& target = *first_nodes[run_.random.below(first_nodes.size())];
@@ -166,7 +171,7 @@ class fault_injector {
         run_workload_for(detection_time_per_node);  // the new node meets `target` before that may end
       }
     }
-    run_workload_for(detection_time_per_node * static_cast<int>(run_.node_count) + takeover_wait);
+    run_workload_for(detection_time_per_node * static_cast<int>(run_.node_count) + failover_wait);
     const instant start = run_.clock.now();
     probe();
     if (!has_newcomer && (has_majority(places, hosts) || has_majority(~places, hosts))) {
@@ -203,7 +208,7 @@ class fault_injector {
   }
 
   /// A slow call to an arbiter takes up to two leases. A roll call and an eviction take two more.
-  void wait_for_arbitration() { run_workload_for(run_.counts_hosts ? takeover_wait : 4 * run_.arbiter_lease); }
+  void wait_for_arbitration() { run_workload_for(run_.counts_hosts ? failover_wait : 4 * run_.arbiter_lease); }
 
   void begin_fault() { run_.faults.emplace_back(run_.clock.now(), instant_never); }
 

@@ -46,6 +46,7 @@ struct run_state {
   bool has_pods{false};          ///< the seeds are DNS names, and a machine's replacement has a new name and address
   bool has_listed_seeds{false};  ///< the only seed is a service, whose instances an agent lists
   bool pauses_stop_clocks{false};     ///< a deliberate defect: the clock of a paused process stands still
+  bool restarts_alone{false};         ///< a deliberate defect: a seed restarts while it is cut off from all others
   duration arbiter_lease{0};          ///< 0 without an arbiter
   std::uint64_t bytes_per_second{0};  ///< of each line between two nodes; 0: no limit
   scheduler clock{};

@@ -58,7 +58,7 @@ result<arbiter::record> simulated_arbiter::apply(const caller& from, const arbit
 }
 
 std::string simulated_arbiter::with_slaves(const std::string& value, const std::vector<std::string>& names) const {
-  auto content = replication::parse_grid_record(value).value();
+  auto content = grid::replication::parse_grid_record(value).value();
   for (const auto& [name, disk] : disks_) {
     if (std::ranges::count(names, name) != 0 && !disk.is_none() && !content.lists({name, disk})) {
       content.slaves.push_back({name, disk});
@@ -67,9 +67,9 @@ std::string simulated_arbiter::with_slaves(const std::string& value, const std::
   return to_text(content);
 }
 
-std::optional<replication::grid_record> simulated_arbiter::replacement_in(const arbiter::request& request) const {
+std::optional<grid::replication::grid_record> simulated_arbiter::replacement_in(const arbiter::request& request) const {
   if (!request.replacement || request.replacement->version != stored_.version || stored_.version.empty()) return {};
-  return replication::parse_grid_record(request.replacement->value).value();
+  return grid::replication::parse_grid_record(request.replacement->value).value();
 }
 
 bool simulated_arbiter::would_end_pause(const arbiter::request& request) const {
@@ -77,9 +77,9 @@ bool simulated_arbiter::would_end_pause(const arbiter::request& request) const {
   return next && record()->is_paused && !next->is_paused;
 }
 
-std::optional<replication::grid_record> simulated_arbiter::record() const {
+std::optional<grid::replication::grid_record> simulated_arbiter::record() const {
   if (stored_.version.empty()) return std::nullopt;
-  return replication::parse_grid_record(stored_.value).value();
+  return grid::replication::parse_grid_record(stored_.value).value();
 }
 
 }  // namespace muster::sim::replicas

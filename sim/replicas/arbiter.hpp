@@ -38,13 +38,13 @@ class simulated_arbiter {
   /// Only the deliberate defects use more than `index`.
   struct caller {
     node_index index{};
-    replication::listed_replica listing;
+    grid::replication::listed_replica listing;
     bool is_master{};
     std::vector<std::string> connected_slaves{};
   };
   void call(const caller& from, arbiter::request request, const arbiter::port::answer& done);
 
-  [[nodiscard]] std::optional<replication::grid_record> record() const;
+  [[nodiscard]] std::optional<grid::replication::grid_record> record() const;
   [[nodiscard]] std::uint64_t revisions() const noexcept { return writes_; }
   /// Whether this request, if it were applied now, would end a pause of failover.
   [[nodiscard]] bool would_end_pause(const arbiter::request& request) const;
@@ -52,7 +52,7 @@ class simulated_arbiter {
  private:
   [[nodiscard]] result<arbiter::record> apply(const caller& from, const arbiter::request& request);
   /// What would replace the existing record if this request were applied now.
-  [[nodiscard]] std::optional<replication::grid_record> replacement_in(const arbiter::request& request) const;
+  [[nodiscard]] std::optional<grid::replication::grid_record> replacement_in(const arbiter::request& request) const;
   [[nodiscard]] std::string with_slaves(const std::string& value, const std::vector<std::string>& names) const;
 
   const sabotage defect_;

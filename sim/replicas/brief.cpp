@@ -6,7 +6,7 @@ namespace muster::sim::replicas {
 
 namespace {
 
-using namespace replication;
+using namespace grid::replication;
 
 std::string describe_position(const history& replica_history) {
   return fmt::format("term {} last {} acknowledged {}", replica_history.terms.current().number, replica_history.last,

@@ -14,9 +14,9 @@
 
 namespace muster::sim::replicas {
 
-using replication::history;
-using replication::phase;
-using replication::serial;
+using grid::lineage::history;
+using grid::lineage::serial;
+using grid::replication::phase;
 
 void checker::on_violation(std::string message) {
   if (violation_.empty()) violation_ = std::move(message);
@@ -42,7 +42,7 @@ void checker::on_barrier(node_index index, ticket id) {
 
 void checker::on_overwritten(node_index index) {
   const disk_image& image = nodes_[index]->storage().durable();
-  const auto meta = image.meta.empty() ? replication::durable_meta{} : replication::decode_meta(image.meta);
+  const auto meta = image.meta.empty() ? grid::replication::durable_meta{} : grid::replication::decode_meta(image.meta);
   require(meta.has_value(), index, "got a meta record that cannot be read");
   if (!meta) return;
   views_[index].history = meta->history;
@@ -67,9 +67,9 @@ void checker::on_ended(node_index index) {
 // --- The disks ---
 
 void checker::on_durable(node_index index, const durable_step& step) {
-  if (step.operation == replication::commit::kind::replacement_rows) return;
+  if (step.operation == grid::replication::commit::kind::replacement_rows) return;
   const disk_image& image = nodes_[index]->storage().durable();
-  auto meta = replication::decode_meta(image.meta);
+  auto meta = grid::replication::decode_meta(image.meta);
   if (!meta) {
     require(false, index, "has written a meta record that cannot be read: {}", meta.error().message);
     return;
@@ -80,7 +80,7 @@ void checker::on_durable(node_index index, const durable_step& step) {
   const history& after = node_view.history;
   require(after.acknowledged <= after.last, index, "considers change {} acknowledged but holds changes only up to {}",
           after.acknowledged, after.last);
-  if (step.operation == replication::commit::kind::changes) {
+  if (step.operation == grid::replication::commit::kind::changes) {
     check_extension(index, before, after, step);
   } else {
     check_replacement(index, before, after, step);
@@ -116,7 +116,7 @@ void checker::check_extension(node_index index, const history& before, const his
               after.terms.term_of(entry.number));
       continue;
     }
-    require(nodes_[index]->options().role == replication::role::master, index,
+    require(nodes_[index]->options().role == grid::replication::role::master, index,
             "is a slave but writes a change {} of its own", expected);
     const std::string problem = ledger_.add(index, after, expected, entry.change, clock_.now());
     require(problem.empty(), index, "{}", problem);
@@ -153,7 +153,7 @@ void checker::check_replacement(node_index index, const history& before, const h
 
 void checker::check_saved_tail(node_index index, const history& before, std::uint64_t fork) {
   for (const auto& [name, content] : nodes_[index]->files()) {
-    const auto tail = replication::decode_tail(content);
+    const auto tail = grid::replication::decode_tail(content);
     if (!tail) {
       require(false, index, "saved a tail that cannot be read: {}", tail.error().message);
       return;
@@ -198,10 +198,10 @@ void checker::check_rows_digest(node_index index) {
 
 void checker::check_full_state(node_index index) {
   if (!violation_.empty() || nodes_[index]->replica() == nullptr) return;
-  const catalog::state& published = nodes_[index]->published();
+  const grid::catalog::state& published = nodes_[index]->published();
   const view& node_view = views_[index];
   std::uint64_t sum = 0;
-  catalog::row_cursor rows{published};
+  grid::catalog::row_cursor rows{published};
   for (auto row = rows.next(); row; row = rows.next()) sum += digest_of_row(row->table, row->key, *row->value);
   require(sum == nodes_[index]->storage().durable().rows_digest, index,
           "publishes a state that is not the one on its disk");
@@ -219,17 +219,18 @@ bool checker::has_same_prefix(const history& holder, const history& reference, s
                          holder.terms.term_of(serial{number}) == reference.terms.term_of(serial{number}));
 }
 
-void checker::on_effects(node_index index, const replication::ready& effects) {
+void checker::on_effects(node_index index, const grid::replication::ready& effects) {
   if (effects.saves_database) views_[index].copy_ordered = true;
   if (effects.replicas) views_[index].replicas = *effects.replicas;
   // A master may acknowledge a change, drop a slave, and only then answer: in the same effects, or after a leadership
   // check for an earlier caller. `check_success` would then count fewer active slaves than the change has had.
-  const bool drops_slave =
-      std::ranges::any_of(effects.events,
-                          [](const auto& event) { return event.kind == replication::event_kind::slave_dropped; }) ||
-      std::ranges::any_of(effects.messages, [](const auto& message) {
-        return std::holds_alternative<replication::closed>(message.content);
-      });
+  const bool drops_slave = std::ranges::any_of(effects.events,
+                                               [](const auto& event) {
+                                                 return event.kind == grid::replication::event_kind::slave_dropped;
+                                               }) ||
+                           std::ranges::any_of(effects.messages, [](const auto& message) {
+                             return std::holds_alternative<grid::replication::closed>(message.content);
+                           });
   if (drops_slave) views_[index].acknowledged_before_drop = nodes_[index]->replica()->history().acknowledged;
 }
 
@@ -265,15 +266,17 @@ void checker::on_completion(node_index index, ticket id, const result<serial>& o
 }
 
 void checker::check_refusal(node_index index, const call& request) {
-  const auto change = catalog::decode(request.change);
+  const auto change = grid::catalog::decode(request.change);
   if (!change) return;
   const history& own = nodes_[index]->replica()->history();
   for (std::uint64_t number = request.last_serial_at_start; number <= own.acknowledged.value(); ++number) {
     const auto* record = ledger_.find(ledger::position_of(own, number));
-    catalog::state trial = record != nullptr ? record->state : catalog::state{};
-    std::vector<catalog::row> rows;
+    grid::catalog::state trial = record != nullptr ? record->state : grid::catalog::state{};
+    std::vector<grid::catalog::row> rows;
     const bool is_current = number >= request.confirmed_at_start.number || number == own.acknowledged.value();
-    if (is_current && !catalog::apply(trial, *change, number + 1, rows)) return check_reliance(index, request, number);
+    if (is_current && !grid::catalog::apply(trial, *change, number + 1, rows)) {
+      return check_reliance(index, request, number);
+    }
   }
   require(false, index, "refuses a change for a reason that no acknowledged state gives");
 }
@@ -294,17 +297,18 @@ void checker::note_confirmed(const ledger::position& change) {
 }
 
 bool checker::had_no_effect(node_index index, const call& request, serial number) const {
-  const auto change = catalog::decode(request.change);
+  const auto change = grid::catalog::decode(request.change);
   if (!change) return false;
   const auto* record = ledger_.find(ledger::position_of(nodes_[index]->replica()->history(), number.value()));
   const bool is_own_change = record != nullptr && !record->confirmed && request.start_time <= record->durable_at &&
                              std::ranges::equal(record->change.view(), request.change);
-  return !is_own_change && catalog::changes_nothing(record != nullptr ? record->state : catalog::state{}, *change);
+  return !is_own_change &&
+         grid::catalog::changes_nothing(record != nullptr ? record->state : grid::catalog::state{}, *change);
 }
 
 void checker::check_success(node_index index, const call& request, serial number) {
   const history& master_history = nodes_[index]->replica()->history();
-  require(nodes_[index]->options().role == replication::role::master, index, "is a slave but accepts a change");
+  require(nodes_[index]->options().role == grid::replication::role::master, index, "is a slave but accepts a change");
   require(has_same_prefix(views_[index].history, master_history, number.value()), index,
           "says that change {} is done before its disk holds it", number);
   auto* record = ledger_.find(ledger::position_of(master_history, number.value()));
@@ -323,7 +327,7 @@ void checker::check_success(node_index index, const call& request, serial number
   // master then waits for that one as well.
   const duration bound = 2 * settings_.options.acknowledge_timeout + settings_.options.join_timeout +
                          std::chrono::milliseconds{500} + 3 * nodes_[index]->commit_time_max() +
-                         (settings_.options.has_arbiter ? settings_.options.takeover_timeout : duration{});
+                         (settings_.options.has_arbiter ? settings_.options.failover_timeout : duration{});
   const instant wait_start = std::max(record->durable_at, views_[index].running_since);
   require(clock_.now() - wait_start <= bound, index, "answers change {} only {} ms after it was durable", number,
           std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - wait_start).count());
@@ -349,7 +353,8 @@ std::size_t checker::check_active_slaves_hold(node_index index, const history& m
     require(has_same_prefix(views_[slave_index].history, master_history, number), index,
             "says that change {} is done, but the disk of the active slave {} does not hold it", number, slave.name);
     // The master may still list a slave that has died or has just restarted. For such a slave, check only the disk.
-    if (const auto* replica = (*found)->replica(); replica != nullptr && replica->current_phase() == phase::active) {
+    if (const auto* replica = (*found)->replica();
+        replica != nullptr && replica->basic_status().phase == phase::active) {
       require(has_same_prefix(replica->history(), master_history, number), index,
               "says that change {} is done, but the active slave {} does not show it", number, slave.name);
     }
@@ -361,11 +366,11 @@ void checker::on_turn(node_index index) {
   view& node_view = views_[index];
   const auto* replica = nodes_[index]->replica();
   if (replica == nullptr || !violation_.empty()) return;
-  if (replica->accepts_changes()) {
+  if (replica->basic_status().accepts_changes) {
     const auto term = replica->history().terms.current();
     require(ledger_.claim_term(term.id, index), index, "serves term {}, which another machine serves or served", term);
   }
-  if (replica->current_phase() == phase::active) node_view.is_overwritten = false;
+  if (replica->basic_status().phase == phase::active) node_view.is_overwritten = false;
   ++node_view.turns;
   if (node_view.turns % 16 == 0) {
     const std::size_t waiting = replica->status().waiting_proposals;
@@ -411,7 +416,7 @@ bool checker::may_be_refused(node_index slave, node_index master) const {
   if (slave_history.database != master_history.database) return true;
   const serial fork = fork_point(slave_history, master_history);
   if (slave_history.replicated > fork) return true;
-  if (slave_history.last > fork && compare(slave_history, master_history).copy == replication::copy_side::other) {
+  if (slave_history.last > fork && compare(slave_history, master_history).copy == grid::lineage::copy_side::other) {
     return true;
   }
   // Before the slave drops its changes after `fork`, it must save them to a file. If it has already trimmed some of
@@ -437,7 +442,7 @@ void checker::check_at_end(node_index index, bool must_keep_confirmed) {
     const auto* record = ledger_.find(ledger::position_of(disk_history, number));
     require(record != nullptr, index, "holds change {} that no master wrote", number);
     if (record == nullptr) return;
-    if (const auto change = catalog::decode(record->change.view()); change) replayed.apply(*change);
+    if (const auto change = grid::catalog::decode(record->change.view()); change) replayed.apply(*change);
   }
   const std::string difference = replayed.compare(nodes_[index]->published());
   require(difference.empty(), index, "at the end: {}", difference);

@@ -48,8 +48,8 @@ class checker {
 
   void on_started(node_index index);
   void on_durable(node_index index, const durable_step& step);
-  void on_effects(node_index index, const replication::ready& effects);
-  void on_completion(node_index index, ticket id, const result<replication::serial>& outcome);
+  void on_effects(node_index index, const grid::replication::ready& effects);
+  void on_completion(node_index index, ticket id, const result<grid::lineage::serial>& outcome);
   /// Called after each *turn*: the replica has handled its queued inputs, and their effects have been carried out.
   void on_turn(node_index index);
   /// The process of a machine continues after a pause.
@@ -58,14 +58,14 @@ class checker {
   void on_violation(std::string message);
   /// The operator has replaced the content of the disk.
   void on_overwritten(node_index index);
-  /// The operator has forced a takeover, and so may have given up confirmed changes.
+  /// The operator has forced a failover, and so may have given up confirmed changes.
   void on_forced() { newest_confirmed_ = {}; }
 
   /// Describes the first violation of a rule; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
 
   /// The history on a machine's disk.
-  [[nodiscard]] const replication::history& durable_history(node_index index) const { return views_[index].history; }
+  [[nodiscard]] const grid::lineage::history& durable_history(node_index index) const { return views_[index].history; }
   /// Whether the machine's disk holds every change that was ever confirmed to a caller.
   [[nodiscard]] bool holds_all_confirmed_changes(node_index index) const;
   /// Whether `master` has a valid reason to refuse `slave`, judging by the histories on their disks.
@@ -78,7 +78,7 @@ class checker {
   void check_at_end(node_index index, bool must_keep_confirmed);
 
   /// The last replica set (list of replicas) that the replica at `index` has reported.
-  [[nodiscard]] const replication::replica_set& known_replicas(node_index index) const {
+  [[nodiscard]] const grid::replication::replica_set& known_replicas(node_index index) const {
     return views_[index].replicas;
   }
 
@@ -88,18 +88,18 @@ class checker {
  private:
   /// What the checker knows about one machine.
   struct view {
-    replication::history history;
+    grid::lineage::history history;
     std::uint64_t rows_digest{0};
-    bool copy_ordered{false};             ///< an operator has asked for a copy, by `copy_from` or a rejoin
-    std::uint64_t last_confirmed{0};      ///< the serial of the last change that the running process confirmed
-    replication::term confirming_term{};  ///< in which it did so
+    bool copy_ordered{false};               ///< an operator has asked for a copy, by `copy_from` or a rejoin
+    std::uint64_t last_confirmed{0};        ///< the serial of the last change that the running process confirmed
+    grid::lineage::term confirming_term{};  ///< in which it did so
     std::uint64_t turns{0};
     std::uint64_t commits{0};
     /// Set when the replica gets its first database or the operator replaces it. Cleared when the replica is active.
     bool is_overwritten{false};
-    replication::serial acknowledged_before_drop{};  ///< when this master last dropped a slave
-    instant running_since{};                         ///< when the process last started, or resumed after a pause
-    replication::replica_set replicas;               ///< the last replica set that the replica reported
+    grid::lineage::serial acknowledged_before_drop{};  ///< when this master last dropped a slave
+    instant running_since{};                           ///< when the process last started, or resumed after a pause
+    grid::replication::replica_set replicas;           ///< the last replica set that the replica reported
   };
   struct call {
     node_index node{0};
@@ -120,29 +120,29 @@ class checker {
   }
 
   /// Checks a commit that may only append changes to the disk's history.
-  void check_extension(node_index index, const replication::history& before, const replication::history& after,
+  void check_extension(node_index index, const grid::lineage::history& before, const grid::lineage::history& after,
                        const durable_step& step);
   /// Checks a commit that replaces the whole database with a copy of another replica's.
-  void check_replacement(node_index index, const replication::history& before, const replication::history& after,
+  void check_replacement(node_index index, const grid::lineage::history& before, const grid::lineage::history& after,
                          const durable_step& step);
   /// Checks that a file holds the dropped changes (rule 3). `fork` is the serial of the last change that was kept.
-  void check_saved_tail(node_index index, const replication::history& before, std::uint64_t fork);
+  void check_saved_tail(node_index index, const grid::lineage::history& before, std::uint64_t fork);
   void check_rows_digest(node_index index);
   /// Whether the call had no effect, because the state after change `number` already contained the requested change.
-  [[nodiscard]] bool had_no_effect(node_index index, const call& request, replication::serial number) const;
-  void check_success(node_index index, const call& request, replication::serial number);
+  [[nodiscard]] bool had_no_effect(node_index index, const call& request, grid::lineage::serial number) const;
+  void check_success(node_index index, const call& request, grid::lineage::serial number);
   /// Checks that an acknowledged state justifies the state machine's refusal.
   void check_refusal(node_index index, const call& request);
   /// Checks an answer that has written nothing, and follows from the state after change `number`.
   void check_reliance(node_index index, const call& request, std::uint64_t number);
   void note_confirmed(const ledger::position& change);
   /// Checks that each active slave holds the changes up to `number`. Returns the number of active slaves.
-  [[nodiscard]] std::size_t check_active_slaves_hold(node_index index, const replication::history& master_history,
+  [[nodiscard]] std::size_t check_active_slaves_hold(node_index index, const grid::lineage::history& master_history,
                                                      std::uint64_t number);
   void check_log_bound(node_index index, const durable_step& step);
   /// Whether `holder` has the same changes as `reference`, up to `number`.
-  [[nodiscard]] static bool has_same_prefix(const replication::history& holder, const replication::history& reference,
-                                            std::uint64_t number);
+  [[nodiscard]] static bool has_same_prefix(const grid::lineage::history& holder,
+                                            const grid::lineage::history& reference, std::uint64_t number);
 
   const nodes& nodes_;
   const scenario& settings_;

@@ -64,7 +64,7 @@ void cluster::on_ended(node_index index, bool refused_to_start) {
   start_later(index, milliseconds{100 + static_cast<std::int64_t>(random_.below(3000))});
 }
 
-void cluster::on_completion(node_index index, ticket id, const result<replication::serial>& outcome) {
+void cluster::on_completion(node_index index, ticket id, const result<grid::lineage::serial>& outcome) {
   log_.line(clock_.now(), nodes_[index]->name(), "answers call {}: {}", id,
             outcome ? fmt::format("serial {}", *outcome) : outcome.error().message);
   if (commands_.is_command(id)) return checker_.on_violation(commands_.on_completion(*nodes_[index], id, outcome));
@@ -72,7 +72,7 @@ void cluster::on_completion(node_index index, ticket id, const result<replicatio
   checker_.on_completion(index, id, outcome);
 }
 
-void cluster::on_effects(node_index index, const replication::ready& effects) {
+void cluster::on_effects(node_index index, const grid::replication::ready& effects) {
   checker_.on_effects(index, effects);
   checker_.on_violation(commands_.on_effects(*nodes_[index], effects, arbiter_));
 }
@@ -85,7 +85,7 @@ void cluster::issue(node_index index, const command& issued) {
   nodes_[index]->execute(id, issued);
 }
 
-void cluster::on_event(node_index, const replication::event& event) {
+void cluster::on_event(node_index, const grid::replication::event& event) {
   const auto kind = static_cast<std::size_t>(event.kind);
   if (event_counts_.size() <= kind) event_counts_.resize(kind + 1);
   ++event_counts_[kind];
@@ -113,7 +113,9 @@ void cluster::repeat_unless_done(ticket id, const generated_change& change) {
 std::vector<node_index> cluster::targets(bool takes_any) const {
   std::vector<node_index> out;
   for (const auto& node : nodes_) {
-    if (node->is_running() && (takes_any || node->replica()->accepts_changes())) out.push_back(node->index());
+    if (node->is_running() && (takes_any || node->replica()->basic_status().accepts_changes)) {
+      out.push_back(node->index());
+    }
   }
   return out;
 }

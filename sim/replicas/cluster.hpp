@@ -57,7 +57,7 @@ class cluster final : private network::receiver, private node_observer {
   void issue(node_index index, const command& issued);
   [[nodiscard]] bool has_had_commands() const noexcept { return has_had_commands_; }
   [[nodiscard]] bool has_open_commands() const noexcept { return commands_.has_open_commands(); }
-  /// How many events the replicas have reported, indexed by `replication::event_kind`.
+  /// How many events the replicas have reported, indexed by `grid::replication::event_kind`.
   [[nodiscard]] const std::vector<std::uint64_t>& event_counts() const noexcept { return event_counts_; }
   /// Whether the call `id` has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
@@ -71,9 +71,9 @@ class cluster final : private network::receiver, private node_observer {
 
   void on_started(node_index index) override { checker_.on_started(index); }
   void on_durable(node_index index, const durable_step& step) override { checker_.on_durable(index, step); }
-  void on_effects(node_index index, const replication::ready& effects) override;
-  void on_completion(node_index index, ticket id, const result<replication::serial>& outcome) override;
-  void on_event(node_index index, const replication::event& event) override;
+  void on_effects(node_index index, const grid::replication::ready& effects) override;
+  void on_completion(node_index index, ticket id, const result<grid::lineage::serial>& outcome) override;
+  void on_event(node_index index, const grid::replication::event& event) override;
   void on_resumed(node_index index) override { checker_.on_resumed(index); }
   void on_turn(node_index index) override { checker_.on_turn(index); }
   void on_ended(node_index index, bool refused_to_start) override;

@@ -4,7 +4,8 @@
 
 namespace muster::sim::replicas {
 
-std::string command_checker::on_completion(const node& replica, ticket id, const result<replication::serial>& outcome) {
+std::string command_checker::on_completion(const node& replica, ticket id,
+                                           const result<grid::lineage::serial>& outcome) {
   using enum command::kind;
   const command issued = open_.extract(id).mapped().issued;
   if (!outcome) {
@@ -22,7 +23,7 @@ std::string command_checker::on_completion(const node& replica, ticket id, const
                                                       : "";
 }
 
-std::string command_checker::on_effects(const node& replica, const replication::ready& effects,
+std::string command_checker::on_effects(const node& replica, const grid::replication::ready& effects,
                                         const simulated_arbiter& arbiter) const {
   if (!effects.arbiter_call || !arbiter.would_end_pause(*effects.arbiter_call)) return {};
   const bool is_ordered = std::ranges::any_of(open_, [&](const auto& open) {

@@ -20,8 +20,8 @@ class command_checker {
   void on_command(node_index index, ticket id, const command& issued) { open_.emplace(id, entry{index, issued}); }
   [[nodiscard]] bool is_command(ticket id) const { return open_.contains(id); }
   [[nodiscard]] bool has_open_commands() const noexcept { return !open_.empty(); }
-  [[nodiscard]] std::string on_completion(const node& replica, ticket id, const result<replication::serial>& outcome);
-  [[nodiscard]] std::string on_effects(const node& replica, const replication::ready& effects,
+  [[nodiscard]] std::string on_completion(const node& replica, ticket id, const result<grid::lineage::serial>& outcome);
+  [[nodiscard]] std::string on_effects(const node& replica, const grid::replication::ready& effects,
                                        const simulated_arbiter& arbiter) const;
   void on_ended(node_index index);
 

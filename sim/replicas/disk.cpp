@@ -7,9 +7,9 @@
 
 namespace muster::sim::replicas {
 
-using kind = replication::commit::kind;
+using kind = grid::replication::commit::kind;
 
-void disk_image::write(const replication::row_write& row) {
+void disk_image::write(const grid::replication::row_write& row) {
   const std::pair key{row.table, row.key};
   const auto found = rows.find(key);
   if (found != rows.end()) {
@@ -31,7 +31,7 @@ void disk::report_violation(std::string message) {
   if (contract_violation_.empty()) contract_violation_ = std::move(message);
 }
 
-void disk::check(const replication::commit& step) {
+void disk::check(const grid::replication::commit& step) {
   // A *replacement* is a snapshot that is written in steps. Its last step swaps it in for the disk's whole content.
   if (step.operation != kind::changes) {
     if (!replacement_ && !step.replacement_begins) {
@@ -45,7 +45,7 @@ void disk::check(const replication::commit& step) {
     report_violation("a step that becomes durable carries no meta");
   }
   std::uint64_t last = durable_.log.empty() || step.operation != kind::changes ? 0 : durable_.log.rbegin()->first;
-  for (const replication::log_entry& entry : step.log_append) {
+  for (const grid::replication::log_entry& entry : step.log_append) {
     if (last != 0 && entry.number.value() != last + 1) {
       report_violation(fmt::format("log entry {} follows log entry {}", entry.number, last));
     }
@@ -53,7 +53,7 @@ void disk::check(const replication::commit& step) {
   }
 }
 
-result<void> disk::commit(replication::commit&& step) {
+result<void> disk::commit(grid::replication::commit&& step) {
   MUSTER_INVARIANT(!pending_, "the driver settles each step before the next commit");
   check(step);
   if (fault_ == fault::full) {
@@ -72,7 +72,7 @@ result<void> disk::commit(replication::commit&& step) {
     return {};
   }
   if (step.replacement_begins || !replacement_) replacement_.emplace();
-  for (const replication::row_write& row : step.rows) {
+  for (const grid::replication::row_write& row : step.rows) {
     replacement_->write(row);
   }
   if (step.operation == kind::replacement_swap) {
@@ -88,10 +88,10 @@ void disk::settle() {
     durable_ = std::move(*replacement_);
     replacement_.reset();
   }
-  for (const replication::row_write& row : pending_->rows) {
+  for (const grid::replication::row_write& row : pending_->rows) {
     durable_.write(row);
   }
-  for (replication::log_entry& entry : pending_->log_append) {
+  for (grid::replication::log_entry& entry : pending_->log_append) {
     durable_.log.insert_or_assign(entry.number.value(), std::move(entry.change));
   }
   durable_.log.erase(durable_.log.begin(), durable_.log.lower_bound(pending_->log_trim_below.value()));
@@ -112,14 +112,14 @@ bool disk::crash(prng& random) {
   return survives;
 }
 
-result<void> disk::load(replication::load_visitor& visitor) {
+result<void> disk::load(grid::replication::load_visitor& visitor) {
   if (durable_.meta.empty()) return {};
   if (auto visited = visitor.meta(durable_.meta); !visited) return visited;
   for (const auto& [key, value] : durable_.rows) {
     if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
   }
   for (const auto& [number, change] : durable_.log) {
-    if (auto visited = visitor.log(replication::serial{number}, change.view()); !visited) return visited;
+    if (auto visited = visitor.log(grid::lineage::serial{number}, change.view()); !visited) return visited;
   }
   return {};
 }

@@ -15,20 +15,20 @@ namespace muster::sim::replicas {
 struct disk_image {
   bytes meta;                                                    ///< an encoded `durable_meta`; empty if never written
   std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;  ///< by table and key
-  std::map<std::uint64_t, replication::shared_bytes> log;
+  std::map<std::uint64_t, grid::replication::shared_bytes> log;
   std::uint64_t rows_digest{0};  ///< the sum of `digest_of_row` over all rows
 
-  void write(const replication::row_write& row);
+  void write(const grid::replication::row_write& row);
 };
 
-/// A simulated disk that guarantees no more than `replication::store` requires. A *step* is one atomic write. `commit`
-/// begins a step, and `settle` makes it durable, as fdatasync does for an LMDB transaction. A power failure between
-/// `commit` and `settle` leaves the old or the new content, never a mixture. Every power failure also removes a partly
-/// received snapshot (`replacement_`).
+/// A simulated disk that guarantees no more than `grid::replication::store` requires. A *step* is one atomic write.
+/// `commit` begins a step, and `settle` makes it durable, as fdatasync does for an LMDB transaction. A power failure
+/// between `commit` and `settle` leaves the old or the new content, never a mixture. Every power failure also removes a
+/// partly received snapshot (`replacement_`).
 ///
 /// The simulated process calls `commit` and waits for the duration of the write, during which it can be killed. It then
 /// calls `settle`, and only then tells its replica that the write is done. A disk outlives the processes that use it.
-class disk final : public replication::store {
+class disk final : public grid::replication::store {
  public:
   enum class fault : std::uint8_t {
     none,
@@ -36,8 +36,8 @@ class disk final : public replication::store {
     broken,  ///< the next step fails with `io_error`, and may or may not take effect
   };
 
-  [[nodiscard]] result<void> commit(replication::commit&& step) override;
-  [[nodiscard]] result<void> load(replication::load_visitor& visitor) override;
+  [[nodiscard]] result<void> commit(grid::replication::commit&& step) override;
+  [[nodiscard]] result<void> load(grid::replication::load_visitor& visitor) override;
 
   /// Makes the last accepted step durable.
   void settle();
@@ -59,12 +59,12 @@ class disk final : public replication::store {
   [[nodiscard]] const std::string& contract_violation() const noexcept { return contract_violation_; }
 
  private:
-  void check(const replication::commit& step);
+  void check(const grid::replication::commit& step);
   void report_violation(std::string message);
 
   disk_image durable_;
   std::optional<disk_image> replacement_;
-  std::optional<replication::commit> pending_;
+  std::optional<grid::replication::commit> pending_;
   fault fault_{fault::none};
   std::string contract_violation_;
 };

@@ -7,19 +7,19 @@
 namespace muster::sim::replicas {
 namespace {
 
-using kind = replication::commit::kind;
+using kind = grid::replication::commit::kind;
 
-replication::commit change_step(std::uint64_t number, std::uint8_t content) {
-  replication::commit step;
+grid::replication::commit change_step(std::uint64_t number, std::uint8_t content) {
+  grid::replication::commit step;
   step.rows.push_back({1, number, bytes{content}});  // table, key, value
-  step.log_append.push_back({replication::serial{number}, replication::shared_bytes{bytes{content}}});
+  step.log_append.push_back({grid::lineage::serial{number}, grid::replication::shared_bytes{bytes{content}}});
   step.meta = {content};
   return step;
 }
 
 /// A step that adds one row to the *replacement*: a received snapshot that will replace the content of the disk.
-replication::commit replacement_step(std::uint64_t key, bool begins) {
-  replication::commit step;
+grid::replication::commit replacement_step(std::uint64_t key, bool begins) {
+  grid::replication::commit step;
   step.operation = kind::replacement_rows;
   step.replacement_begins = begins;
   step.rows.push_back({1, key, bytes{9}});
@@ -74,7 +74,7 @@ TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   EXPECT_TRUE(storage.durable().rows.contains({1, 1}));
 
   ASSERT_TRUE(storage.commit(replacement_step(/*key=*/50, /*begins=*/true)));
-  replication::commit swap = replacement_step(/*key=*/51, /*begins=*/false);
+  grid::replication::commit swap = replacement_step(/*key=*/51, /*begins=*/false);
   swap.operation = kind::replacement_swap;
   swap.meta = {8};
   ASSERT_TRUE(storage.commit(std::move(swap)));

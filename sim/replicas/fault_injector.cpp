@@ -9,7 +9,7 @@
 
 namespace muster::sim::replicas {
 
-using replication::role;
+using grid::replication::role;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -289,7 +289,7 @@ void fault_injector::back_up_or_restore() {
   log_fault(index, "gets its backup restored");
   cluster_.at(index).kill();
   disk_image restored = *std::exchange(backup, std::nullopt);
-  auto meta = replication::mark_restored(restored.meta);
+  auto meta = grid::replication::mark_restored(restored.meta);
   if (!meta) {
     cluster_.checks().on_violation(fmt::format("a backup cannot be restored: {}", meta.error().message));
     return;
@@ -332,7 +332,7 @@ void fault_injector::take_or_restore_snapshot() {
   const node_index index = random_node();
   const auto& current = cluster_.checks().durable_history(index);
   auto& snapshot = snapshots_[index];
-  const auto old = snapshot ? replication::decode_meta(snapshot->meta).value().history : replication::history{};
+  const auto old = snapshot ? grid::replication::decode_meta(snapshot->meta).value().history : grid::lineage::history{};
   if (!old.has_database() || old.terms.current() != current.terms.current()) {
     if (current.has_database()) snapshot = cluster_.at(index).storage().durable();
     return;

@@ -4,7 +4,7 @@
 
 namespace muster::sim::replicas {
 
-std::optional<result<void>> faulty_machine::injected_result(replication::serial number) {
+std::optional<result<void>> faulty_machine::injected_result(grid::lineage::serial number) {
   if (std::exchange(fails_next_, false)) {
     return result<void>{fail(errc::conflict, "the simulated state machine rejects change {}", number)};
   }
@@ -12,14 +12,14 @@ std::optional<result<void>> faulty_machine::injected_result(replication::serial 
   return std::nullopt;
 }
 
-result<void> faulty_machine::stage(replication::serial number, byte_view change,
-                                   std::vector<replication::row_write>& rows) {
+result<void> faulty_machine::stage(grid::lineage::serial number, byte_view change,
+                                   std::vector<grid::replication::row_write>& rows) {
   const auto injected = injected_result(number);
   return injected ? *injected : catalog_.stage(number, change, rows);
 }
 
-result<void> faulty_machine::stage_proposal(replication::serial number, bytes& change,
-                                            std::vector<replication::row_write>& rows) {
+result<void> faulty_machine::stage_proposal(grid::lineage::serial number, bytes& change,
+                                            std::vector<grid::replication::row_write>& rows) {
   const auto injected = injected_result(number);
   return injected ? *injected : catalog_.stage_proposal(number, change, rows);
 }

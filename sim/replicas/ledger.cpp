@@ -20,8 +20,8 @@ const ledger::record* ledger::find(const position& key) const {
   return found == records_.end() ? nullptr : &found->second;
 }
 
-std::string ledger::add(node_index writer, const replication::history& history, std::uint64_t number,
-                        const replication::shared_bytes& change, instant now) {
+std::string ledger::add(node_index writer, const grid::lineage::history& history, std::uint64_t number,
+                        const grid::replication::shared_bytes& change, instant now) {
   const position key = position_of(history, number);
   if (!claim_term(key.term, writer)) {
     return fmt::format("is the first to write change {}, but another machine is the master of that term", number);
@@ -34,10 +34,10 @@ std::string ledger::add(node_index writer, const replication::history& history, 
     if (previous == nullptr) return fmt::format("change {} follows a change that no machine ever held", number);
     new_record.state = previous->state;
   }
-  const auto decoded = catalog::decode(change.view());
+  const auto decoded = grid::catalog::decode(change.view());
   if (!decoded) return fmt::format("change {} cannot be read: {}", number, decoded.error().message);
-  std::vector<catalog::row> rows;
-  if (auto applied = catalog::apply(new_record.state, *decoded, number, rows); !applied) {
+  std::vector<grid::catalog::row> rows;
+  if (auto applied = grid::catalog::apply(new_record.state, *decoded, number, rows); !applied) {
     return fmt::format("change {} was committed but cannot be applied: {}", number, applied.error().message);
   }
   change_digests_.insert(digest_of(change.view()));

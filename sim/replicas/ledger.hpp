@@ -27,24 +27,24 @@ class ledger {
   };
   struct record {
     instant durable_at{};  ///< when the change first became durable on a machine
-    replication::shared_bytes change;
-    catalog::state state;          ///< the catalog after the change
+    grid::replication::shared_bytes change;
+    grid::catalog::state state;    ///< the catalog after the change
     std::uint64_t rows_digest{0};  ///< the hash of all database rows after this change; all replicas must match it
     bool has_rows_digest{false};
     bool confirmed{false};  ///< a caller was told that this change has succeeded
   };
 
   /// The position of change `number`. `history` tells in which term that change was written.
-  [[nodiscard]] static position position_of(const replication::history& history, std::uint64_t number) {
-    return {history.terms.term_of(replication::serial{number}).id, number};
+  [[nodiscard]] static position position_of(const grid::lineage::history& history, std::uint64_t number) {
+    return {history.terms.term_of(grid::lineage::serial{number}).id, number};
   }
 
   [[nodiscard]] record* find(const position& key);
   [[nodiscard]] const record* find(const position& key) const;
 
   /// Records change `number`. `writer` is the first machine that has it on disk. Returns an error message, or "".
-  [[nodiscard]] std::string add(node_index writer, const replication::history& history, std::uint64_t number,
-                                const replication::shared_bytes& change, instant now);
+  [[nodiscard]] std::string add(node_index writer, const grid::lineage::history& history, std::uint64_t number,
+                                const grid::replication::shared_bytes& change, instant now);
 
   /// Records `master` as the master of `term`. Returns false if another machine is already recorded for that term.
   [[nodiscard]] bool claim_term(const uuid& term, node_index master);

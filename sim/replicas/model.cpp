@@ -11,9 +11,9 @@ namespace muster::sim::replicas {
 
 namespace {
 
-bytes content_of(const catalog::encoded_proxy& proxy) { return {proxy.content().begin(), proxy.content().end()}; }
+bytes content_of(const grid::catalog::encoded_proxy& proxy) { return {proxy.content().begin(), proxy.content().end()}; }
 
-std::pair<std::string, std::string> identity_of(const catalog::encoded_proxy& proxy) {
+std::pair<std::string, std::string> identity_of(const grid::catalog::encoded_proxy& proxy) {
   const auto id = proxy.view().identity;
   return {std::string{id.name}, std::string{id.category}};
 }
@@ -30,23 +30,25 @@ std::set<std::pair<std::string, std::string>> objects_of(const IceGrid::Applicat
 
 }  // namespace
 
-void model::apply(const catalog::change& change) {
+void model::apply(const grid::catalog::change& change) {
   std::visit(
       overloaded{
-          [&](const catalog::add_object& step) { object_proxies_[identity_of(step.proxy)] = content_of(step.proxy); },
-          [&](const catalog::update_object& step) {
+          [&](const grid::catalog::add_object& step) {
             object_proxies_[identity_of(step.proxy)] = content_of(step.proxy);
           },
-          [&](const catalog::remove_object& step) { object_proxies_.erase({step.id.name, step.id.category}); },
-          [&](const catalog::set_adapter& step) {
+          [&](const grid::catalog::update_object& step) {
+            object_proxies_[identity_of(step.proxy)] = content_of(step.proxy);
+          },
+          [&](const grid::catalog::remove_object& step) { object_proxies_.erase({step.id.name, step.id.category}); },
+          [&](const grid::catalog::set_adapter& step) {
             adapter_proxies_[step.id] = content_of(step.proxy);
             groups_of_adapters_[step.id] = step.replica_group;
           },
-          [&](const catalog::unset_adapter& step) {
+          [&](const grid::catalog::unset_adapter& step) {
             adapter_proxies_.erase(step.id);
             groups_of_adapters_.erase(step.id);
           },
-          [&](const catalog::remove_adapter& step) {
+          [&](const grid::catalog::remove_adapter& step) {
             if (adapter_proxies_.erase(step.id) != 0) {
               groups_of_adapters_.erase(step.id);
               return;
@@ -56,25 +58,25 @@ void model::apply(const catalog::change& change) {
               if (group == step.id) group.clear();
             }
           },
-          [&](const catalog::add_application& step) {
+          [&](const grid::catalog::add_application& step) {
             applications_[step.descriptor->name] = objects_of(*step.descriptor);
           },
-          [&](const catalog::sync_application& step) {
+          [&](const grid::catalog::sync_application& step) {
             applications_[step.descriptor->name] = objects_of(*step.descriptor);
           },
-          [&](const catalog::update_application&) {},  // The workload never updates an application.
-          [&](const catalog::remove_application& step) { applications_.erase(step.name); },
-          [](const catalog::set_rollout&) {},  // The workload has no rollouts.
-          [](const catalog::remove_rollout&) {},
-          [](const catalog::record_rollout&) {},
-          [](const catalog::change_services&) {},  // Services have a world of their own.
-          [](const catalog::put_token&) {},        // The workload has no tokens.
-          [](const catalog::remove_token&) {},
+          [&](const grid::catalog::update_application&) {},  // The workload never updates an application.
+          [&](const grid::catalog::remove_application& step) { applications_.erase(step.name); },
+          [](const grid::catalog::set_rollout&) {},  // The workload has no rollouts.
+          [](const grid::catalog::remove_rollout&) {},
+          [](const grid::catalog::record_rollout&) {},
+          [](const grid::catalog::change_services&) {},  // Services have a world of their own.
+          [](const grid::catalog::put_token&) {},        // The workload has no tokens.
+          [](const grid::catalog::remove_token&) {},
       },
       change);
 }
 
-std::string model::compare(const catalog::state& actual) const {
+std::string model::compare(const grid::catalog::state& actual) const {
   std::size_t deployed_objects = 0;
   for (const auto& [name, objects] : applications_) {
     if (actual.find_application(name) == nullptr) return fmt::format("application \"{}\" is missing", name);

@@ -11,13 +11,13 @@
 namespace muster::sim::replicas {
 
 /// A second, minimal implementation of the catalog: the objects, adapters and applications after a sequence of
-/// successful changes. It shares no code with `catalog::apply`, so a comparison with it also reveals bugs in that
+/// successful changes. It shares no code with `grid::catalog::apply`, so a comparison with it also reveals bugs in that
 /// function, such as a lost entry or a removed entry that reappears.
 class model {
  public:
-  void apply(const catalog::change& change);
+  void apply(const grid::catalog::change& change);
   /// Describes the first difference between the model and `actual`; empty if there is none.
-  [[nodiscard]] std::string compare(const catalog::state& actual) const;
+  [[nodiscard]] std::string compare(const grid::catalog::state& actual) const;
 
  private:
   using identity = std::pair<std::string, std::string>;  ///< name and category

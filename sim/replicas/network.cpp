@@ -122,7 +122,7 @@ void network::break_connection(std::size_t index) {
 void network::report_disconnect(const end_id& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
   if (end.knows_broken || end.process_id == 0 || end.process_id != process_ids_[end.node]) return;
-  // A cut also blocks the news that the connection has broken, so try again later. After 20 attempts, report the
+  // A cut also blocks the notice that the connection has broken, so try again later. After 20 attempts, report the
   // disconnect despite the cut, as a timeout would.
   if (links_.is_cut(connections_[receiver_end.index].ends[1 - receiver_end.side].node, end.node) && attempts < 20) {
     clock_.after(std::chrono::milliseconds{500},

@@ -14,7 +14,7 @@
 
 namespace muster::sim::replicas {
 
-using replication::peer_id;
+using grid::replication::peer_id;
 
 /// The network between the machines. It delays, loses, duplicates and reorders messages, and each direction of a link
 /// can be cut separately. When a process ends, the network tells the peers of that process after a delay.

@@ -18,9 +18,9 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
 /// Passes the rows of a store to the state machine, and keeps the store's metadata and log for the replica.
-class state_loader final : public replication::load_visitor {
+class state_loader final : public grid::replication::load_visitor {
  public:
-  state_loader(replication::stored_state& stored, registry::catalog_machine& machine) noexcept
+  state_loader(grid::replication::stored_state& stored, grid::registry::catalog_machine& machine) noexcept
       : stored_{stored}, machine_{machine} {}
 
   result<void> meta(byte_view content) override {
@@ -30,14 +30,14 @@ class state_loader final : public replication::load_visitor {
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
     return machine_.load_row(table, key, value);
   }
-  result<void> log(replication::serial number, byte_view change) override {
-    stored_.log.push_back({number, replication::shared_bytes{change}});
+  result<void> log(grid::lineage::serial number, byte_view change) override {
+    stored_.log.push_back({number, grid::replication::shared_bytes{change}});
     return {};
   }
 
  private:
-  replication::stored_state& stored_;
-  registry::catalog_machine& machine_;
+  grid::replication::stored_state& stored_;
+  grid::registry::catalog_machine& machine_;
 };
 
 duration random_duration(prng& random, duration limit) {
@@ -65,7 +65,7 @@ struct node::process {
   std::uint64_t id;
   prng random;
   faulty_machine state_machine;
-  std::unique_ptr<replication::replica> replica;
+  std::unique_ptr<grid::replication::replica> replica;
 
   // The process's clock shows `local_start_time` when the simulation's clock shows `start_time`. It runs too fast by
   // `drift_ppm` parts per million, or too slow if that is negative.
@@ -84,10 +84,10 @@ struct node::process {
   bool commit_ended_in_pause{false};
   durable_step committed_step;
   /// Only for `sabotage::tears_commits`: a copy of the commit. A crash during the commit stores only its rows.
-  replication::commit commit_to_tear;
+  grid::replication::commit commit_to_tear;
 
   std::uint64_t messages_sent{0};
-  std::map<peer_id, replication::frame_assembly> assemblies;
+  std::map<peer_id, grid::replication::frame_assembly> assemblies;
   std::map<node_index, peer_id> outgoing_connections;
   std::set<peer_id> gone_peers;
   std::uint64_t discovery_round{0};
@@ -104,9 +104,11 @@ node::node(node_index index, world& environment)
 
 node::~node() = default;
 
-const replication::replica* node::replica() const noexcept { return process_ ? process_->replica.get() : nullptr; }
+const grid::replication::replica* node::replica() const noexcept {
+  return process_ ? process_->replica.get() : nullptr;
+}
 
-const catalog::state& node::published() const {
+const grid::catalog::state& node::published() const {
   MUSTER_INVARIANT(process_, "only a process has a published state");
   return process_->state_machine.catalog().published();
 }
@@ -132,7 +134,7 @@ void node::start(const start_options& options) {
                   options.force ? " with --force" : "", options.copy_from ? " as a copy of " + *options.copy_from : "");
   world_.net.process_started(index_);
 
-  replication::stored_state stored;
+  grid::replication::stored_state stored;
   state_loader visitor{stored, proc.state_machine.catalog()};
   result<void> loaded = disk_.load(visitor);
   if (loaded) loaded = proc.state_machine.catalog().finish_load();
@@ -140,25 +142,25 @@ void node::start(const start_options& options) {
     world_.observer.on_violation(fmt::format("the database of {} cannot be opened: {}", name_, loaded.error().message));
     return;
   }
-  if (has_defect(sabotage::slave_skips_changes) && options.role == replication::role::slave) {
+  if (has_defect(sabotage::slave_skips_changes) && options.role == grid::replication::role::slave) {
     proc.state_machine.skip_changes(proc.random);
   }
 
   // The simulated operator decides the role at each start, as a real one does by renaming a replica.
-  if (auto meta = replication::decode_meta(stored.meta.value_or(bytes{}))) {
+  if (auto meta = grid::replication::decode_meta(stored.meta.value_or(bytes{}))) {
     meta->appointed.reset();
     stored.meta = encode(*meta);
   }
-  replication::options settings = world_.settings.options;
+  grid::replication::options settings = world_.settings.options;
   settings.name = name_;
   std::erase(settings.locators, name_);
-  if (is_hasty_) settings.takeover_timeout /= 2 + static_cast<int>(proc.random.below(10));
+  if (is_hasty_) settings.failover_timeout /= 2 + static_cast<int>(proc.random.below(10));
   settings.role = options.role;
   settings.force = options.force;
   settings.initdb_from_replica = options.copy_from;
-  settings.endpoints = endpoints_of(index_, endpoints_version_);
-  auto created =
-      replication::replica::make(std::move(settings), std::move(stored), proc.state_machine, proc.random, local_now());
+  settings.report = endpoints_of(index_, endpoints_version_);
+  auto created = grid::replication::replica::make(std::move(settings), std::move(stored), proc.state_machine,
+                                                  proc.random, local_now());
   if (!created) {
     world_.observer.on_violation(fmt::format("{} cannot start: {}", name_, created.error().message));
     return;
@@ -179,7 +181,7 @@ void node::kill() {
 void node::end_process(bool refused_to_start) {
   if (disk_.unsettled()) {  // a commit has begun, but is not durable yet
     if (has_defect(sabotage::tears_commits)) {
-      replication::commit torn;
+      grid::replication::commit torn;
       torn.rows = std::move(process_->commit_to_tear.rows);
       torn.meta = disk_.durable().meta;
       disk_.discard_unsettled();
@@ -230,8 +232,7 @@ void node::set_next_stage_fails(bool fails) {
 void node::change_endpoints() {
   ++endpoints_version_;
   world_.log.line(world_.clock.now(), name_, "** has new endpoints");
-  post(
-      [this](process& proc) { proc.replica->handle_endpoints(endpoints_of(index_, endpoints_version_), local_now()); });
+  post([this](process& proc) { proc.replica->handle_report(endpoints_of(index_, endpoints_version_), local_now()); });
 }
 
 void node::execute(ticket id, const command& issued) {
@@ -240,18 +241,22 @@ void node::execute(ticket id, const command& issued) {
                   issued.subject, issued.force ? " --force" : "");
   post([this, id, issued](process& proc) {
     using enum command::kind;
+    namespace asked = grid::replication::operator_commands;
+    const auto run = [&](const grid::replication::operator_command& one) {
+      proc.replica->handle_command(id, one, local_now());
+    };
     switch (issued.verb) {
-      case promote: return proc.replica->handle_promotion(id, issued.subject, issued.force, local_now());
-      case rejoin: return proc.replica->handle_rejoin(id, issued.subject, local_now());
-      case bootstrap: return proc.replica->handle_bootstrap(id, issued.force, local_now());
+      case promote: return run(asked::promote{issued.subject, issued.force});
+      case rejoin: return run(asked::rejoin{issued.subject});
+      case bootstrap: return run(asked::bootstrap{issued.force});
       case pause:
-      case resume: return proc.replica->handle_takeover_pause(id, issued.verb == pause, local_now());
+      case resume: return run(asked::pause_failover{issued.verb == pause});
     }
   });
 }
 
-replication::listed_replica node::listing() const {
-  return {name_, replication::decode_meta(disk_.durable().meta).value_or(replication::durable_meta{}).disk};
+grid::replication::listed_replica node::listing() const {
+  return {name_, grid::replication::decode_meta(disk_.durable().meta).value_or(grid::replication::durable_meta{}).disk};
 }
 
 void node::repair_clock() {
@@ -263,7 +268,7 @@ void node::call_arbiter(arbiter::request request) {
     world_.log.add_to_hash(bytes{request.replacement->value.begin(), request.replacement->value.end()});
   }
   const auto status = replica()->status();
-  simulated_arbiter::caller self{index_, listing(), status.role == replication::role::master};
+  simulated_arbiter::caller self{index_, listing(), status.role == grid::replication::role::master};
   for (const auto& slave : status.slaves) self.connected_slaves.push_back(slave.name);
   world_.arbiter.call(
       self, std::move(request), [this, process_id = process_->id](const result<arbiter::record>& answer) {
@@ -280,7 +285,7 @@ void node::propose(ticket id, bytes change) {
 
 void node::barrier(ticket id) {
   post([this, id](process& proc) {
-    if (has_defect(sabotage::answers_from_own_copy) && proc.replica->accepts_changes()) {
+    if (has_defect(sabotage::answers_from_own_copy) && proc.replica->basic_status().accepts_changes) {
       return world_.observer.on_completion(index_, id, proc.replica->history().last);
     }
     proc.replica->handle_barrier(id, local_now());
@@ -295,7 +300,7 @@ void node::deliver(peer_id from, bytes content) {
     return;
   }
   if (!*assembled) return;
-  auto decoded = replication::decode(**assembled);
+  auto decoded = grid::replication::decode(**assembled);
   if (!decoded) {
     world_.observer.on_violation(fmt::format("{} cannot read a message: {}", name_, decoded.error().message));
     return;
@@ -304,44 +309,44 @@ void node::deliver(peer_id from, bytes content) {
   post([this, from, message = std::move(*decoded)](process&) mutable { handle_message(from, std::move(message)); });
 }
 
-bool node::intercept(peer_id from, const replication::message& message) {
-  const auto* append = std::get_if<replication::append>(&message);
+bool node::intercept(peer_id from, const grid::replication::message& message) {
+  const auto* append = std::get_if<grid::replication::append>(&message);
   const bool is_two_faced = has_defect(sabotage::candidate_acknowledges);
-  if (is_two_faced && replica()->accepts_changes()) {
-    // The old master hears nothing of the takeover from its former slave.
-    const auto* question = std::get_if<replication::describe>(&message);
-    if (question != nullptr ? question->from.role == replication::role::master
-                            : std::holds_alternative<replication::closed>(message))
+  if (is_two_faced && replica()->basic_status().accepts_changes) {
+    // The old master hears nothing of the failover from its former slave.
+    const auto* question = std::get_if<grid::replication::describe>(&message);
+    if (question != nullptr ? question->from.role == grid::replication::role::master
+                            : std::holds_alternative<grid::replication::closed>(message))
       return true;
   }
   if (append == nullptr) return false;
   if (has_defect(sabotage::swallows_heartbeats)) return append->entries.empty();
-  const bool forges = is_two_faced ? replica()->accepts_changes()
+  const bool forges = is_two_faced ? replica()->basic_status().accepts_changes
                                    : has_defect(sabotage::acknowledges_unread) && !append->entries.empty() &&
                                          world_.random.chance(1, 10);
   if (!forges) return false;
   const auto last = append->entries.empty() ? append->previous : append->entries.back().number;
-  const replication::appended forged{append->session, last, append->replica_set_version};
-  send(from, forged, replication::supported_versions.max);
+  const grid::replication::appended forged{append->session, last, append->replica_set_version};
+  send(from, forged, grid::replication::supported_versions.max);
   return true;
 }
 
-void node::send(peer_id to, const replication::message& message, std::uint8_t version) {
-  for (bytes& frame : replication::to_frames(replication::encode(message, version), ++process_->messages_sent,
-                                             world_.settings.frame_bytes_max)) {
+void node::send(peer_id to, const grid::replication::message& message, std::uint8_t version) {
+  for (bytes& frame : grid::replication::to_frames(grid::replication::encode(message, version),
+                                                   ++process_->messages_sent, world_.settings.frame_bytes_max)) {
     world_.log.add_to_hash(frame);
     world_.net.send(to, std::move(frame));
   }
 }
 
-void node::handle_message(peer_id from, replication::message message) {
+void node::handle_message(peer_id from, grid::replication::message message) {
   if (process_->gone_peers.contains(from)) return;
   world_.log.line(world_.clock.now(), name_, "<- {} {}", world_.net.far_end(from), brief(message));
-  std::optional<replication::description> answer;
-  if (const auto* described = std::get_if<replication::description>(&message)) answer = *described;
+  std::optional<grid::replication::description> answer;
+  if (const auto* described = std::get_if<grid::replication::description>(&message)) answer = *described;
   process_->replica->handle_message(from, std::move(message), local_now());
   if (!answer) return;
-  process_->replica->handle_contact({.peer = answer->from.name}, answer->round);
+  process_->replica->handle_search(answer->round, grid::replication::contact{.peer = answer->from.name}, local_now());
   handle_discovery_answer(from, answer->round);
 }
 
@@ -371,14 +376,15 @@ void node::run_turn() {
     perform_effects();
   } while (!proc.inbox.empty() && !(proc.is_committing && world_.settings.commit_blocks));
   proc.in_turn = false;
-  options_.role = proc.replica->own_role();
+  options_.role = proc.replica->basic_status().role;
   log_status();
   world_.observer.on_turn(index_);
 
-  const replication::phase phase = proc.replica->current_phase();
-  if (!proc.is_committing && (phase == replication::phase::start_refused || phase == replication::phase::failed)) {
+  const grid::replication::phase phase = proc.replica->basic_status().phase;
+  if (!proc.is_committing &&
+      (phase == grid::replication::phase::start_refused || phase == grid::replication::phase::failed)) {
     world_.log.line(world_.clock.now(), name_, "ends: {}", to_string(phase));
-    end_process(phase == replication::phase::start_refused);
+    end_process(phase == grid::replication::phase::start_refused);
   } else if (!proc.is_committing && proc.is_stopping) {
     world_.log.line(world_.clock.now(), name_, "has stopped");
     end_process(/*refused_to_start=*/false);
@@ -388,11 +394,11 @@ void node::run_turn() {
 }
 
 void node::log_status() {
-  const auto& own = *process_->replica;
+  const auto own = process_->replica->basic_status();
   auto status =
-      fmt::format("{} {}{}{}{}{} {}", to_string(own.own_role()), to_string(own.current_phase()),
-                  own.accepts_changes() ? " writable" : "", own.is_stale() ? " outdated" : "",
-                  own.is_partitioned() ? " partitioned" : "", own.awaits_bootstrap() ? " new" : "", own.trouble());
+      fmt::format("{} {}{}{}{}{} {}", to_string(own.role), to_string(own.phase), own.accepts_changes ? " writable" : "",
+                  own.is_stale ? " outdated" : "", own.is_partitioned ? " partitioned" : "",
+                  own.awaits_bootstrap ? " new" : "", process_->replica->health(local_now()).status_message);
   if (process_->is_stopping || status == process_->logged_status) return;
   world_.log.line(world_.clock.now(), name_, "is {}", status);
   process_->logged_status = std::move(status);
@@ -405,7 +411,7 @@ void node::perform_effects() {
       world_.observer.on_violation(fmt::format("{} produces effects endlessly", name_));
       return;
     }
-    replication::ready effects = proc.replica->poll_ready(local_now());
+    grid::replication::ready effects = proc.replica->poll_ready(local_now());
     if (effects.empty()) return;
     world_.observer.on_effects(index_, effects);
     for (auto& outgoing : effects.messages) {
@@ -421,7 +427,7 @@ void node::perform_effects() {
                       event.message);
       world_.observer.on_event(index_, event);
     }
-    if (effects.discovery) begin_discovery(*effects.discovery);
+    if (effects.search) begin_discovery(*effects.search);
     if (effects.arbiter_call) call_arbiter(*std::move(effects.arbiter_call));
     if (effects.tail) save_file(std::move(*effects.tail));
     if (effects.saves_database) save_file({.suggested_name = "backup", .content = {}});
@@ -449,7 +455,7 @@ void node::schedule_tick() {
   });
 }
 
-void node::begin_commit(replication::commit&& step) {
+void node::begin_commit(grid::replication::commit&& step) {
   process& proc = *process_;
   if (proc.is_committing) {
     world_.observer.on_violation(fmt::format("{} asks for a commit while one is under way", name_));
@@ -458,14 +464,14 @@ void node::begin_commit(replication::commit&& step) {
   proc.is_committing = true;
   // With this deliberate defect, a commit becomes durable only when the next commit begins.
   if (has_defect(sabotage::answers_before_durable)) make_commit_durable();
-  proc.committed_step = {step.operation, step.log_append, proc.replica->current_phase()};
+  proc.committed_step = {step.operation, step.log_append, proc.replica->basic_status().phase};
   if (has_defect(sabotage::tears_commits)) proc.commit_to_tear = step;
   if (has_defect(sabotage::forgets_erasures)) {
-    std::erase_if(step.rows, [](const replication::row_write& row) { return !row.value; });
+    std::erase_if(step.rows, [](const grid::replication::row_write& row) { return !row.value; });
   }
   world_.log.line(
       world_.clock.now(), name_, "commits {} rows, {} changes{}", step.rows.size(), step.log_append.size(),
-      step.operation == replication::commit::kind::changes ? "" : " of a snapshot that replaces the database");
+      step.operation == grid::replication::commit::kind::changes ? "" : " of a snapshot that replaces the database");
   world_.log.add_to_hash(step.meta);
   proc.commit_outcome = disk_.commit(std::move(step));
   if (!disk_.contract_violation().empty()) {
@@ -501,11 +507,11 @@ void node::end_commit() {
   proc.is_committing = false;
   const result<void> outcome = std::move(*proc.commit_outcome);
   proc.commit_outcome.reset();
-  proc.replica->handle_committed(outcome, local_now());
+  proc.replica->handle_committed(outcome, /*digest=*/std::nullopt, local_now());
   run_turn();
 }
 
-void node::save_file(replication::save_tail&& tail) {
+void node::save_file(grid::replication::save_tail&& tail) {
   process& proc = *process_;
   world_.log.line(world_.clock.now(), name_, "saves the file {}", tail.suggested_name);
   const bool is_full = disk_.current_fault() == disk::fault::full || (files_fail_ && world_.random.chance(1, 3));
@@ -523,18 +529,18 @@ void node::save_file(replication::save_tail&& tail) {
                      });
 }
 
-void node::begin_discovery(const replication::discover& request) {
+void node::begin_discovery(const grid::replication::search_request& request) {
   process& proc = *process_;
   proc.is_discovering = true;
   proc.discovery_round = request.question.round;
   proc.awaited_peers.clear();
   std::set<node_index> targets;
   // A process that knows the Ice locator can find all replicas. Otherwise it asks only those that it has met before.
-  if (options_.role == replication::role::slave || options_.copy_from || world_.settings.masters_know_locator) {
+  if (options_.role == grid::replication::role::slave || options_.copy_from || world_.settings.masters_know_locator) {
     for (node_index other = 0; other < world_.settings.nodes; ++other) targets.insert(other);
   }
   for (const auto& info : request.known_replicas) {
-    if (const auto target = node_of_endpoints(info.endpoints)) targets.insert(*target);
+    if (const auto target = node_of_endpoints(info.report)) targets.insert(*target);
   }
   targets.erase(index_);
   for (const node_index other : targets) {
@@ -549,7 +555,7 @@ void node::begin_discovery(const replication::discover& request) {
     }
     proc.awaited_peers.insert(connection);
     world_.log.line(world_.clock.now(), name_, "-> {} {}", other, brief(request.question));
-    send(connection, request.question, replication::handshake_version);
+    send(connection, request.question, grid::replication::handshake_version);
   }
   // If there is no replica to ask, no answer will end the discovery. End it after a delay, as the real program does.
   world_.clock.after(microseconds{50}, [this, process_id = proc.id] {
@@ -567,7 +573,7 @@ void node::try_end_discovery() {
   if (!proc.is_discovering || !proc.awaited_peers.empty() || !world_.settings.reports_discovery_complete) return;
   proc.is_discovering = false;
   post([this, round = proc.discovery_round](process& running) {
-    running.replica->handle_discovery_complete(round, local_now());
+    running.replica->handle_search(round, grid::replication::search_events::complete{}, local_now());
   });
 }
 

@@ -21,7 +21,7 @@
 
 namespace muster::sim::replicas {
 
-using replication::ticket;
+using grid::replication::ticket;
 
 /// An operator's command to a running replica.
 struct command {
@@ -34,16 +34,16 @@ struct command {
 
 /// The options with which the simulated operator starts a replica process.
 struct start_options {
-  replication::role role{replication::role::slave};
+  grid::replication::role role{grid::replication::role::slave};
   bool force{false};
   std::optional<std::string> copy_from;  ///< --initdb-from-replica: the replica whose database is copied
 };
 
 /// A commit that has just become durable on one machine's disk.
 struct durable_step {
-  replication::commit::kind operation{replication::commit::kind::changes};
-  std::vector<replication::log_entry> appended;
-  replication::phase begun_in{replication::phase::asking};  ///< the replica's phase when the commit began
+  grid::replication::commit::kind operation{grid::replication::commit::kind::changes};
+  std::vector<grid::replication::log_entry> appended;
+  grid::replication::phase begun_in{grid::replication::phase::asking};  ///< the replica's phase when the commit began
 };
 
 /// Receives all events of the nodes.
@@ -53,9 +53,9 @@ class node_observer {
   virtual void on_started(node_index index) = 0;
   virtual void on_durable(node_index index, const durable_step& step) = 0;
   /// Gets the result of one `replica::poll_ready`, before `on_completion` and `on_event` get its parts.
-  virtual void on_effects(node_index index, const replication::ready& effects) = 0;
-  virtual void on_completion(node_index index, ticket id, const result<replication::serial>& outcome) = 0;
-  virtual void on_event(node_index index, const replication::event& event) = 0;
+  virtual void on_effects(node_index index, const grid::replication::ready& effects) = 0;
+  virtual void on_completion(node_index index, ticket id, const result<grid::lineage::serial>& outcome) = 0;
+  virtual void on_event(node_index index, const grid::replication::event& event) = 0;
   virtual void on_resumed(node_index index) = 0;
   /// Called after each *turn*, in which the process handles its waiting inputs and performs all their effects.
   virtual void on_turn(node_index index) = 0;
@@ -93,8 +93,8 @@ class node {
   [[nodiscard]] bool is_paused() const noexcept { return paused_; }
   [[nodiscard]] const start_options& options() const noexcept { return options_; }
   /// Null while no process runs.
-  [[nodiscard]] const replication::replica* replica() const noexcept;
-  [[nodiscard]] const catalog::state& published() const;
+  [[nodiscard]] const grid::replication::replica* replica() const noexcept;
+  [[nodiscard]] const grid::catalog::state& published() const;
   [[nodiscard]] const disk& storage() const noexcept { return disk_; }
   [[nodiscard]] disk& storage() noexcept { return disk_; }
   /// Each file holds a *diverged tail*: the replica's last changes, which it dropped because the master lacks them.
@@ -119,7 +119,7 @@ class node {
   void change_endpoints();
   void execute(ticket id, const command& issued);
   /// How the arbiter's record would list this machine's disk.
-  [[nodiscard]] replication::listed_replica listing() const;
+  [[nodiscard]] grid::replication::listed_replica listing() const;
   /// Ends `scenario::has_hasty_processes` for this machine, if need be by a kill.
   void repair_clock();
 
@@ -138,22 +138,22 @@ class node {
   void run_turn();
   void perform_effects();
   void schedule_tick();
-  void begin_commit(replication::commit&& step);
+  void begin_commit(grid::replication::commit&& step);
   void end_commit();
   void make_commit_durable();
   void call_arbiter(arbiter::request request);
-  void save_file(replication::save_tail&& tail);
+  void save_file(grid::replication::save_tail&& tail);
   /// Logs what the replica tells its driver about itself, if that has changed.
   void log_status();
-  void begin_discovery(const replication::discover& request);
+  void begin_discovery(const grid::replication::search_request& request);
   void handle_discovery_answer(peer_id peer, std::uint64_t round);
   void try_end_discovery();
-  void handle_message(peer_id from, replication::message message);
-  void send(peer_id to, const replication::message& message, std::uint8_t version);
+  void handle_message(peer_id from, grid::replication::message message);
+  void send(peer_id to, const grid::replication::message& message, std::uint8_t version);
   void end_process(bool refused_to_start);
   [[nodiscard]] bool has_defect(sabotage defect) const noexcept { return world_.defect == defect; }
   /// True if the run's deliberate defect (`world::defect`) drops this message before the replica sees it.
-  [[nodiscard]] bool intercept(peer_id from, const replication::message& message);
+  [[nodiscard]] bool intercept(peer_id from, const grid::replication::message& message);
 
   node_index index_;
   std::string name_;
@@ -175,6 +175,6 @@ class node {
 [[nodiscard]] std::optional<node_index> node_of_endpoints(byte_view endpoints);
 
 /// Describes a message in one line, for the trace.
-[[nodiscard]] std::string brief(const replication::message& message);
+[[nodiscard]] std::string brief(const grid::replication::message& message);
 
 }  // namespace muster::sim::replicas

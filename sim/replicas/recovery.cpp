@@ -9,8 +9,8 @@
 
 namespace muster::sim::replicas {
 
-using replication::phase;
-using replication::role;
+using grid::replication::phase;
+using grid::replication::role;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -50,7 +50,7 @@ bool recovery::run_with_arbiter() {
   let_pending_work_end();
   if (cluster_.settings().forces_commands && !wait_until(has_recovered, round_timeout)) follow_refusal_advice();
   const bool needs_operator = !wait_until(has_recovered, round_timeout) && !can_recover_alone();
-  if (needs_operator) force_takeover();
+  if (needs_operator) force_failover();
   if (!wait_until(has_recovered, 3 * round_timeout)) {
     if (!needs_operator && !cluster_.checks().holds_all_confirmed_changes(master_)) {
       cluster_.checks().on_violation("the master has lost a change that was confirmed to a caller");
@@ -80,7 +80,7 @@ bool recovery::can_recover_alone() {
     const auto& history = cluster_.checks().durable_history(i);
     has_data |= history.has_database();
     if (record ? record->lists(cluster_.at(i).listing()) && history.last >= record->acknowledged
-               : cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes()) {
+               : cluster_.at(i).is_running() && cluster_.at(i).replica()->basic_status().accepts_changes) {
       return true;
     }
   }
@@ -97,7 +97,7 @@ bool recovery::has_converged_on_holder() {
   return !record->is_paused && record->slaves.size() + 1 == cluster_.size() && has_converged();
 }
 
-void recovery::force_takeover() {
+void recovery::force_failover() {
   const auto* advice = cluster_.arbiter().record() ? "promote --force" : "replicas promote NAME";
   if (describe_replicas().find(advice) == std::string::npos) {
     return cluster_.checks().on_violation(fmt::format("nobody tells the operator what to do: {}", describe_replicas()));
@@ -105,7 +105,7 @@ void recovery::force_takeover() {
   node* chosen = &cluster_.at(choose_master());
   for (node_index i = 0; i < cluster_.size(); ++i) {
     const auto* replica = cluster_.at(i).replica();
-    if (replica != nullptr && replica->current_phase() == phase::serving) chosen = &cluster_.at(i);
+    if (replica != nullptr && replica->basic_status().phase == phase::serving) chosen = &cluster_.at(i);
   }
   cluster_.checks().on_forced();
   cluster_.issue(chosen->index(), {command::kind::promote, chosen->name(), /*force=*/true});
@@ -118,7 +118,7 @@ void recovery::check_handover() {
   const auto has_handed_over = [&] {
     // It is asked again if the successor has just dropped out, or an earlier promotion has not ended yet.
     const auto* replica = cluster_.at(successor).replica();
-    if (replica != nullptr && replica->accepts_changes()) return true;
+    if (replica != nullptr && replica->basic_status().accepts_changes) return true;
     cluster_.issue(master_, {command::kind::promote, cluster_.at(successor).name()});
     return false;
   };
@@ -137,11 +137,11 @@ void recovery::check_arbiter_without_writes() {
   // A slave that has left opens a new session, or is still missing at the end. Ended sessions prove nothing, because
   // that of a cancelled rejoin may time out now.
   const auto sessions = [this] {
-    const auto kind = static_cast<std::size_t>(replication::event_kind::slave_opened);
+    const auto kind = static_cast<std::size_t>(grid::replication::event_kind::slave_opened);
     return kind < cluster_.event_counts().size() ? cluster_.event_counts()[kind] : 0;
   };
   const auto sessions_before = sessions();
-  const duration timeout = cluster_.settings().options.takeover_timeout;
+  const duration timeout = cluster_.settings().options.failover_timeout;
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.arbiter().set_fault(i, simulated_arbiter::fault::refuses_writes);
   }
@@ -170,7 +170,7 @@ void recovery::check_idle_grid() {
     cluster_.arbiter().set_fault(failed, simulated_arbiter::fault::unreachable);
   }
   // A call to the arbiter takes a second to fail, and a slave that is a last choice waits for two more timeouts.
-  const duration bound = 4 * options.takeover_timeout + 2 * options.heartbeat_interval + seconds{2};
+  const duration bound = 4 * options.failover_timeout + 2 * options.heartbeat_interval + seconds{2};
   const auto has_moved = [&] { return cluster_.arbiter().record()->holder.name != cluster_.at(failed).name(); };
   const bool has_worked = wait_until(has_moved, bound);
   heal();
@@ -183,8 +183,8 @@ void recovery::check_full_disk() {
   const node_index full = master_;
   cluster_.at(full).storage().set_fault(disk::fault::full);
   const auto has_moved = [&] {
-    if (cluster_.at(full).replica()->accepts_changes()) cluster_.call(full);
-    return cluster_.at(full).replica()->own_role() == role::slave;
+    if (cluster_.at(full).replica()->basic_status().accepts_changes) cluster_.call(full);
+    return cluster_.at(full).replica()->basic_status().role == role::slave;
   };
   const bool has_worked = wait_until(has_moved, round_timeout);
   cluster_.at(full).storage().set_fault(disk::fault::none);
@@ -212,7 +212,7 @@ node_index recovery::choose_master() {
   // `history.acknowledged` is the serial up to which callers may have been told that their changes succeeded.
   const auto rank = [this](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
-    const bool is_serving = cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes();
+    const bool is_serving = cluster_.at(i).is_running() && cluster_.at(i).replica()->basic_status().accepts_changes;
     return std::tuple{history.has_database() && cluster_.checks().holds_all_confirmed_changes(i),
                       history.terms.current().number, is_serving, history.acknowledged, history.last};
   };
@@ -230,7 +230,7 @@ void recovery::assign_roles() {
     if (!cluster_.at(i).is_running()) {
       cluster_.start_later(i, i == master_ ? milliseconds{1} : milliseconds{50});
     } else if (cluster_.at(i).options().role != desired_role ||
-               cluster_.at(i).replica()->current_phase() == phase::stepped_down) {
+               cluster_.at(i).replica()->basic_status().phase == phase::stepped_down) {
       cluster_.at(i).stop();  // It restarts in the desired role.
     }
   }
@@ -253,15 +253,15 @@ bool recovery::knows_all_replicas(node_index index) {
       reported.replicas.front().name != cluster_.at(master_).name()) {
     return false;
   }
-  return std::ranges::all_of(reported.replicas, [this](const replication::replica_info& info) {
-    const auto owner = node_of_endpoints(info.endpoints);
-    return owner && info.endpoints == endpoints_of(*owner, cluster_.at(*owner).endpoints_version());
+  return std::ranges::all_of(reported.replicas, [this](const grid::replication::replica_info& info) {
+    const auto owner = node_of_endpoints(info.report);
+    return owner && info.report == endpoints_of(*owner, cluster_.at(*owner).endpoints_version());
   });
 }
 
 bool recovery::has_converged() {
   const auto* master = cluster_.at(master_).replica();
-  if (master == nullptr || !master->accepts_changes()) return false;
+  if (master == nullptr || !master->basic_status().accepts_changes) return false;
   const auto& master_history = master->history();
   std::size_t active_slaves = 0;
   for (const auto& slave : master->status().slaves) active_slaves += slave.active ? 1U : 0U;
@@ -269,7 +269,7 @@ bool recovery::has_converged() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     const auto* replica = cluster_.at(i).replica();
     if (replica == nullptr) return false;
-    if (i != master_ && replica->current_phase() != phase::active) return false;
+    if (i != master_ && replica->basic_status().phase != phase::active) return false;
     if (!knows_all_replicas(i)) return false;
     const auto& own_history = replica->history();
     if (own_history.database != master_history.database || own_history.last != master_history.last ||
@@ -282,7 +282,7 @@ bool recovery::has_converged() {
 
 void recovery::follow_refusal_advice() {
   if (const auto* replica = cluster_.at(master_).replica();
-      replica != nullptr && replica->current_phase() == phase::stepped_down) {
+      replica != nullptr && replica->basic_status().phase == phase::stepped_down) {
     cluster_.log().line(cluster_.clock().now(), cluster_.at(master_).name(),
                         "** has stepped down and is forced to be the master");
     cluster_.desired(master_).options.force = true;
@@ -291,8 +291,8 @@ void recovery::follow_refusal_advice() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     if (i == master_) continue;
     const auto* replica = cluster_.at(i).replica();
-    const bool is_refused = replica == nullptr || replica->current_phase() == phase::refused ||
-                            replica->current_phase() == phase::start_refused;
+    const bool is_refused = replica == nullptr || replica->basic_status().phase == phase::refused ||
+                            replica->basic_status().phase == phase::start_refused;
     if (!is_refused || !cluster_.checks().may_be_refused(i, master_)) continue;
     cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(),
                         "** is refused, as expected, and restarts with a copy of the master's database");
@@ -341,7 +341,7 @@ std::string recovery::describe_replicas() {
     out += fmt::format("{} {} {} at {} of term {}, {} of {} slaves active{}{}; ", cluster_.at(i).name(),
                        to_string(status.role), to_string(status.phase), status.history.last,
                        status.history.terms.current(), active_slaves, status.slaves.size(),
-                       status.trouble.empty() ? "" : ": ", status.trouble);
+                       status.status_message.empty() ? "" : ": ", status.status_message);
   }
   return out;
 }

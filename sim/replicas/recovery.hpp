@@ -28,7 +28,7 @@ class recovery {
   [[nodiscard]] bool can_recover_alone();
   /// Also sets `master_`.
   [[nodiscard]] bool has_converged_on_holder();
-  void force_takeover();
+  void force_failover();
   [[nodiscard]] node_index choose_master();
   void assign_roles();
   /// Called when a replica has refused to start. If it is the chosen master, its next start uses --force. This happens

@@ -29,7 +29,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   fault_injector faults{simulation, options.defect};
   for (node_index i = 0; i < simulation.size(); ++i) {
     const bool is_master = i == 0 && !settings.options.can_bootstrap;
-    simulation.desired(i).options.role = is_master ? replication::role::master : replication::role::slave;
+    simulation.desired(i).options.role = is_master ? grid::replication::role::master : grid::replication::role::slave;
     simulation.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
   }
   simulation.begin_calls();

@@ -34,16 +34,16 @@ TEST(simulation, commits_many_changes_despite_faults) {
 }
 
 TEST(simulation, produces_every_kind_of_replication_event) {
-  std::vector<std::uint64_t> counts(static_cast<std::size_t>(replication::event_kind::takeover_trouble) + 1);
+  std::vector<std::uint64_t> counts(static_cast<std::size_t>(grid::replication::event_kind::takeover_trouble) + 1);
   // This world has no damaged or cloned disks; copy_checks.test.cpp has the disputes that these cause.
-  counts.at(static_cast<std::size_t>(replication::event_kind::data_differs)) = 1;
+  counts.at(static_cast<std::size_t>(grid::replication::event_kind::data_differs)) = 1;
   // The rarest event occurs only once in a few hundred seeds.
   for (std::uint64_t seed = 1; seed <= 2000 && std::ranges::count(counts, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {.has_arbiter = seed <= 20});
     for (std::size_t kind = 0; kind < out.events_of_kind.size(); ++kind) counts.at(kind) += out.events_of_kind[kind];
   }
   for (std::size_t kind = 0; kind < counts.size(); ++kind) {
-    EXPECT_GT(counts[kind], 0U) << to_string(static_cast<replication::event_kind>(kind));
+    EXPECT_GT(counts[kind], 0U) << to_string(static_cast<grid::replication::event_kind>(kind));
   }
 }
 

@@ -51,8 +51,8 @@ link_quality draw_quality(prng& random) {
   return out;
 }
 
-replication::options draw_options(prng& random) {
-  replication::options out;
+grid::replication::options draw_options(prng& random) {
+  grid::replication::options out;
   // The choices include very small limits, so that even a run with a few hundred changes hits them.
   out.batch_changes_max = one_of(random, std::array<std::size_t, 4>{1, 3, 16, 1024});
   out.message_bytes_max = one_of(random, std::array<std::size_t, 4>{64, 300, 2'000, 262'144});
@@ -126,7 +126,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
 void scenario::add_arbiter(prng& random) {
   options.has_arbiter = true;
   options.retry_delay_max = seconds{1};
-  options.takeover_timeout = one_of(random, std::array<duration, 3>{seconds{1}, seconds{2}, seconds{5}});
+  options.failover_timeout = one_of(random, std::array<duration, 3>{seconds{1}, seconds{2}, seconds{5}});
   has_hasty_processes = random.chance(1, 3);
   masters_know_locator = true;
   policy = operator_policy::reckless;

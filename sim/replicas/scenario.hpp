@@ -91,7 +91,7 @@ struct scenario {
   link_quality quality;
   std::uint32_t disconnects_reported_percent{100};
   std::size_t frame_bytes_max{262'144};   ///< longer messages travel as several frames
-  bool reports_discovery_complete{true};  ///< whether `replica::handle_discovery_complete` is ever called
+  bool reports_discovery_complete{true};  ///< whether `search_events::complete` is ever reported
   bool masters_know_locator{true};        ///< a master can find all replicas, not only those it has met before
 
   duration commit_time_max{std::chrono::milliseconds{2}};
@@ -111,8 +111,8 @@ struct scenario {
   std::uint32_t repeated_percent{0};     ///< the share of calls that are made again unless they succeed soon
 
   duration safety_duration{std::chrono::seconds{40}};  ///< the length of the phase with faults
-  /// Common to all processes, except that each sets its own name, role, endpoints, force and initdb_from_replica.
-  replication::options options;
+  /// Common to all processes, except that each sets its own name, role, report, force and initdb_from_replica.
+  grid::replication::options options;
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   void add_arbiter(prng& random);

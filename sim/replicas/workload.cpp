@@ -12,7 +12,7 @@ namespace muster::sim::replicas {
 
 namespace {
 
-using catalog::change;
+using grid::catalog::change;
 
 /// Makes a name that is likely to expose bugs: it may have spaces, quotes or non-ASCII characters, or be very long.
 std::string tricky_name(std::string_view kind, std::size_t number) {
@@ -62,8 +62,8 @@ generated_change workload::next() {
     out.description = "malformed bytes";
   } else {
     out.encoded = next_valid();
-    const auto decoded = catalog::decode(out.encoded);
-    out.description = decoded ? catalog::describe(*decoded) : decoded.error().message;
+    const auto decoded = grid::catalog::decode(out.encoded);
+    out.description = decoded ? grid::catalog::describe(*decoded) : decoded.error().message;
     if (out.description.size() > 60) out.description.resize(60);
   }
   out.unique = has_unique_text_;
@@ -73,7 +73,7 @@ generated_change workload::next() {
 bytes workload::next_valid() {
   const std::size_t number = random_.below(name_count_);
   const auto proxy_of = [&](const Ice::Identity& id) {
-    return catalog::encoded_proxy::indirect(catalog::view_of(id), unique_text());
+    return grid::catalog::encoded_proxy::indirect(grid::catalog::view_of(id), unique_text());
   };
   switch (random_.below(14)) {
     case 0:
@@ -81,35 +81,37 @@ bytes workload::next_valid() {
     case 2:
     case 3: {
       const auto proxy = proxy_of(object_identity(number));
-      return encode(change{catalog::add_object{number % 2 == 0 ? "::Sim::Even" : "::Sim::Odd", proxy}});
+      return encode(change{grid::catalog::add_object{number % 2 == 0 ? "::Sim::Even" : "::Sim::Odd", proxy}});
     }
     case 4:
-    case 5: return encode(change{catalog::update_object{proxy_of(object_identity(number))}});
+    case 5: return encode(change{grid::catalog::update_object{proxy_of(object_identity(number))}});
     case 6:
-    case 7: return encode(change{catalog::remove_object{object_identity(number)}});
+    case 7: return encode(change{grid::catalog::remove_object{object_identity(number)}});
     case 8:
     case 9: {
       const std::size_t adapter = number % (name_count_ / 2 + 1);
       const auto proxy = proxy_of({"dummy", ""});
-      return encode(change{catalog::set_adapter{tricky_name("adapter", adapter),
-                                                adapter % 3 == 0 ? tricky_name("group", adapter % 4) : "", proxy}});
+      return encode(change{grid::catalog::set_adapter{
+          tricky_name("adapter", adapter), adapter % 3 == 0 ? tricky_name("group", adapter % 4) : "", proxy}});
     }
-    case 10: return encode(change{catalog::unset_adapter{tricky_name("adapter", number % (name_count_ / 2 + 1))}});
+    case 10:
+      return encode(change{grid::catalog::unset_adapter{tricky_name("adapter", number % (name_count_ / 2 + 1))}});
     case 11:
-      return encode(change{catalog::remove_adapter{random_.chance(1, 3)
-                                                       ? tricky_name("group", number % 4)
-                                                       : tricky_name("adapter", number % (name_count_ / 2 + 1))}});
+      return encode(change{grid::catalog::remove_adapter{
+          random_.chance(1, 3) ? tricky_name("group", number % 4)
+                               : tricky_name("adapter", number % (name_count_ / 2 + 1))}});
     case 12: {
       const std::size_t application = number % (name_count_ / 4 + 1);
       auto descriptor = small_application(application, unique_text(), random_.below(3), name_count_);
-      const catalog::edit_stamp stamp{static_cast<std::int64_t>(text_counter_), "sim"};
+      const grid::catalog::edit_stamp stamp{static_cast<std::int64_t>(text_counter_), "sim"};
       if (random_.chance(1, 2)) {
-        return encode(change{catalog::add_application{unique_text(), stamp, std::move(descriptor)}});
+        return encode(change{grid::catalog::add_application{unique_text(), stamp, std::move(descriptor)}});
       }
-      return encode(change{catalog::sync_application{stamp, std::move(descriptor)}});
+      return encode(change{grid::catalog::sync_application{stamp, std::move(descriptor)}});
     }
     default:
-      return encode(change{catalog::remove_application{tricky_name("application", number % (name_count_ / 4 + 1))}});
+      return encode(
+          change{grid::catalog::remove_application{tricky_name("application", number % (name_count_ / 4 + 1))}});
   }
 }
 

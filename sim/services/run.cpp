@@ -16,8 +16,8 @@
 namespace muster::sim::services {
 namespace {
 
-namespace core = muster::services;
-using catalog::health;
+namespace core = grid::services;
+using grid::catalog::health;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -76,13 +76,13 @@ class simulation {
     clock_.after(milliseconds{self.ttl} / 3, [this, id] { act(id); });
     if (has_faults() && random_.chance(1, self.is_alive ? 30 : 12)) self.is_alive = !self.is_alive;
     if (!self.is_alive || !is_master_running() || clock_.now() < partition_until_) return;
-    catalog::service_edit edit = catalog::report_check{id};
+    grid::catalog::service_edit edit = grid::catalog::report_check{id};
     if (stored_.services().find_instance(id) == nullptr) {
-      catalog::registration record{{.name = id.substr(0, 1), .address = "host", .id = id}};
+      grid::catalog::registration record{{.name = id.substr(0, 1), .address = "host", .id = id}};
       record.checks.push_back({{.id = id,
                                 .interval_ms = milliseconds{self.ttl}.count(),
                                 .remove_after_ms = milliseconds{self.remove_after}.count()}});
-      edit = catalog::register_instance{record};
+      edit = grid::catalog::register_instance{record};
     } else {
       self.heard_at = clock_.now();
       if (defect_ == sabotage::drops_renewals && core::is_renewal(stored_, edit)) return;
@@ -125,9 +125,11 @@ class simulation {
     const auto proposed = std::move(pending_.front());
     pending_.pop_front();
     const auto change =
-        catalog::decode(catalog::encode(catalog::change{catalog::change_services{0, proposed.edit}})).value();
-    std::vector<catalog::row> rows;
-    is_stored = is_stored && catalog::apply(stored_, change, ++serial_, rows);
+        grid::catalog::decode(
+            grid::catalog::encode(grid::catalog::change{grid::catalog::change_services{0, proposed.edit}}))
+            .value();
+    std::vector<grid::catalog::row> rows;
+    is_stored = is_stored && grid::catalog::apply(stored_, change, ++serial_, rows);
     for (const auto& row : rows) disk_[row.key] = row;
     log_.line(clock_.now(), "log", "{} {}", is_stored ? "stores" : "loses", describe(change));
     if (defect_ != sabotage::drops_outcomes) master_->handle_outcome(proposed, is_stored, clock_.now());
@@ -135,7 +137,7 @@ class simulation {
   }
 
   void promote() {
-    catalog::loader loader;
+    grid::catalog::loader loader;
     for (const auto& [key, row] : disk_) {
       require(!row.value || loader.add(row.table, key, *row.value), "a row is damaged");
     }
@@ -183,15 +185,15 @@ class simulation {
   scheduler clock_;
   trace log_;
   std::map<std::string, program> programs_;
-  std::array<core::monitor, 2> replicas_{core::monitor{config::service_settings{}},
-                                         core::monitor{config::service_settings{}}};
+  std::array<core::monitor, 2> replicas_{core::monitor{grid::daemon::service_settings{}},
+                                         core::monitor{grid::daemon::service_settings{}}};
   core::monitor* master_{nullptr};
   instant stalled_until_{};
   instant partition_until_{};  ///< no program reaches the master
   instant wake_at_{};
   std::deque<core::proposal> pending_;
-  catalog::state stored_;
-  std::map<std::uint64_t, catalog::row> disk_;
+  grid::catalog::state stored_;
+  std::map<std::uint64_t, grid::catalog::row> disk_;
   std::uint64_t serial_{0};
   core::view_builder view_{0};
   std::string violation_;

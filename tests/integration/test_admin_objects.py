@@ -147,7 +147,7 @@ class AdminObjectTest(FacetTest):
             properties(admin).ice_ping()
         internal = self.grid.client().stringToProxy(
             f"{self.grid.instance}/MusterReplica:{self.slave.endpoint(self.slave.internal_port)}")
-        # The argument of `inspect`: an Ice encapsulation that holds a `node_protocol::file_read`.
+        # The argument of `inspect`: an Ice encapsulation that holds a `node::protocol::file_read`.
         encoded_stdout_request = bytes.fromhex("0d000000 0101 06 010000000000")
         self.assertIn(b"answers only its master",
                       internal.ice_invoke("inspect", Ice.OperationMode.Normal, encoded_stdout_request)[1])

@@ -43,11 +43,12 @@ class ApiTest(OperatorTest):
         wait_until(lambda: api.get("/problems"), "the empty group is a problem")
         for target in ("", "/status", "/events", "/sessions", "/replicas", "/nodes", "/nodes/node1", "/servers",
                        "/servers/a", "/servers/a/logs", "/applications", "/applications/app", "/groups",
-                       "/groups/group", "/adapters", "/objects", "/descriptors"):
+                       "/groups/group", "/adapters", "/objects", "/descriptors", "/log-marks"):
             self.assertTrue(api.get(target), target)
         api.post("/services/web/register?port=80&ttl=1h&tag=a&meta=k=v")
         api.post("/instances/web/maintenance?reason=why")
-        for target in ("/caller", "/counters", "/services?tag=a", "/services/web", "/services/group", "/prometheus"):
+        for target in ("/caller", "/counters", "/services?tag=a", "/services/web", "/services/group", "/prometheus",
+                       "/services/web?id=web", "/instances?match=WE"):
             self.assertTrue(api.get(target), target)
         self.assertEqual(api.get("/ping"), {})
         api.call("DELETE", "/instances/web")
@@ -72,6 +73,12 @@ class ApiTest(OperatorTest):
                           "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange", "forgetNode",
                           "revokeNode", "listRevocations", "rejoinReplica", "beginBackup", "readBackup", "endBackup",
                           "applyChanges", "checkChange", "bootstrapGrid"})
+
+    def test_a_read_for_one_application_omits_the_others(self):
+        self.api.post(SYNC, XML)
+        for name, count in (("app", 1), ("new", 0)):
+            self.assertEqual(len(self.api.get(f"/descriptors?app={name}")["applications"]), count)
+            self.assertEqual(len(self.api.get(f"/applications?app={name}")), count)
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

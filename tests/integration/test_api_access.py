@@ -55,6 +55,8 @@ class AccessTest(OperatorTest):
         with reader.open("GET", "/stream") as stream:
             self.assertNotIn("s3cret", str(next(events(stream))))
         reader.get("/servers/a/logs", status=401)
+        wait_until(lambda: "server_ended" in str(admin.get("/events")), "the event is written")
+        self.assertNotIn("s3cret", str(admin.get("/events")))
 
     def test_a_script_with_a_revoked_token_keeps_no_login_out(self):
         self.start_master()

@@ -148,7 +148,7 @@ class DefaultTestsTest(unittest.TestCase):
                 self.assertEqual([name for name in names if not self.is_default(name)], [])
 
     def test_they_include_one_for_each_capability(self):
-        for _, folders, names in self.rows("internals/architecture.md", "Where to find what"):
+        for _, folders, names in self.rows("../muster/README.md", "Where to find what"):
             self.assertTrue(any(self.is_default(name, folders) for name in names if "." in name), names)
 
 

@@ -80,6 +80,16 @@ class Run(Program):
     def raw_log_lines(self):
         return [line for line in self.lines + self.errors if re.search(" (event|refs)=", line)]
 
+    def listening_hosts(self):
+        """The addresses of the TCP and UDP ports of all processes that the script has started."""
+        pids = [str(self.process.pid)]
+        for pid in pids:
+            with contextlib.suppress(OSError):  # the process has exited meanwhile
+                for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+                    pids += (thread / "children").read_text("ascii").split()
+        return {line.split()[4].rpartition(":")[0] for line in run_program("ss", "-Hltunp").stdout.splitlines()
+                if set(re.findall(r"pid=(\d+)", line)) & set(pids)}
+
     def wait_error(self, text):
         wait_until(lambda: any(text in line for line in self.errors), f"./dev run says {text!r}")
 
@@ -238,6 +248,12 @@ class RunTest(DevTest):
             self.assertEqual(second.returncode, 1)
             self.assertIn("--data DIR", second.stderr)
             self.assertEqual({name: self.read("master", name) for name in files}, files)
+
+    def test_no_program_of_the_grid_is_reachable_from_other_machines(self):
+        with Run("--data", self.data, "--port", str(free_ports(32))) as run:
+            run.wait_ready(5)
+            run.run_suggestion(1)  # starts the Ice server
+            self.assertEqual(run.listening_hosts(), {"127.0.0.1"})
 
     def test_the_grid_does_not_outlive_a_killed_script(self):
         with Run("--data", self.data, "--port", str(free_ports(32))) as run:

@@ -15,7 +15,7 @@ from support.nodes import NodeGrid
 from test_app import DEFAULTS, EVERYTHING_XML, to_comparable
 
 PAGE = Path(__file__).resolve().parents[2] / "docs/reference/formats.md"
-EXAMPLE = PAGE.read_text(encoding="utf-8").split("```json\n")[1].split("```")[0]
+EXAMPLE = PAGE.read_text(encoding="utf-8").split("\n## Exports\n")[1].split("```json\n")[1].split("```")[0]
 
 
 def content(replica: Replica) -> list[Any]:

@@ -1,6 +1,6 @@
 """Runs each command that icegridadmin's help lists, against Muster and against stock IceGrid, and compares the answers.
 
-docs/reference/icegrid.md must name exactly the commands whose answers differ.
+docs/guide/from-icegrid.md must name exactly the commands whose answers differ.
 """
 
 import re
@@ -12,7 +12,7 @@ from support.nodes import NodeGrid
 from support.terminal import Terminal
 
 HERE = Path(__file__).resolve().parent
-PAGE = HERE.parent.parent / "docs/reference/icegrid.md"
+PAGE = HERE.parent.parent / "docs/guide/from-icegrid.md"
 # The two ways in which an answer may differ, in the words of `PAGE`.
 OTHER_LOG = "The log has Muster's events"
 OTHER_REASON = "An error may give its reason in other words"

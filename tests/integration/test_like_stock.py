@@ -2,7 +2,7 @@
 without nodes, then with a running node on each side.
 
 The calls use only a few names, so that they often concern the same objects. The comparison ignores the order of lists
-and the intended differences in docs/reference/icegrid.md.
+and the intended differences in docs/guide/from-icegrid.md#compatibility-with-icegrid-37.
 """
 
 import contextlib

@@ -66,7 +66,7 @@ class ListingTest(HostsTest):
         return file
 
     def ice_xml(self, content):
-        return (f'<server id="ice" exe="/usr/bin/python3" pwd="/" activation="always">'
+        return (f'<server id="ice" exe="/usr/bin/python3" pwd="{self.folder}" activation="always">'
                 f'<option>{self.ice_server}</option>{content}</server>')
 
     def web_xml(self, name, port, host):

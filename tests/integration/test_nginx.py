@@ -1,4 +1,4 @@
-"""The manual's block for nginx, in a real nginx in front of an agent."""
+"""The example configuration of nginx, in a real nginx in front of an agent."""
 
 import contextlib
 import http.client
@@ -16,13 +16,13 @@ from pathlib import Path
 
 from support.agents import AgentGrid
 from support.api import events
+from support.browser import Browser
 from support.certificates import Authority
 from support.grid import WAIT_MAX_S, wait_until
 from support.ports import free_port
 from support.program import Program
 
-MANUAL = Path(__file__).parents[2] / "docs/reference/http.md"
-[BLOCK] = re.findall(r"^```nginx\n(.*?)^```", MANUAL.read_text(), re.DOTALL | re.MULTILINE)
+BLOCK = (Path(__file__).parents[2] / "examples/proxies/nginx.conf").read_text("utf-8")
 NAME = "grid.example.com"  # It appears only in headers.
 BLOCKING_QUERY_MINUTES_MAX = 10
 
@@ -103,6 +103,18 @@ class NginxTest(unittest.TestCase):
         self.assertIn(b"<html", page.read())
         self.assertEqual(self.request("GET", "/ui/main.js").read().decode(),
                          self.agent.request("GET", "/ui/main.js")[2])
+
+    def test_a_browser_logs_in_over_tls_sees_a_change_and_makes_one(self):
+        page = self.enterContext(Browser())
+        page.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})  # it lacks the test's CA
+        page.get(f"https://127.0.0.1:{self.port}/#/nodes")
+        page.log_in("", self.server.token)
+        page.click("n", "table")
+        self.agent.consul.register("web-1", Port=8123)
+        page.wait_text("8123", "[aria-label='Registered services']")
+        page.confirm("Drain")
+        page.wait_text("drained", ".page-head .state")
+        self.assertEqual([entry for entry in page.get_log("browser") if entry["source"] != "network"], [])
 
     def test_a_caller_without_a_token_is_refused_even_if_its_host_looks_local(self):
         for target, status in (("/api/v1/nodes", 401), ("/v1/agent/services", 403)):

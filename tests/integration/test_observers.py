@@ -175,6 +175,26 @@ class ObserverTest(NodeTest):
         session.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
         self.wait_observers(master, 0)
 
+    def test_the_initial_objects_and_adapters_arrive_whole_and_sorted_in_both_encodings(self) -> None:
+        master = self.grid.add("Master").start()
+        registry = self.grid.client().getDefaultLocator().getRegistry()
+        names = sorted(f"o{number}" for number in range(300))  # Ice encodes a size above 254 differently
+        proxies = [proxy(self.grid, name, port) for port, name in enumerate(names, 1)]
+        for name, each in zip(names, proxies):
+            self.admin.addObjectWithType(each, "::T")
+            registry.setReplicatedAdapterDirectProxy(name, f"{name}-group", each)
+        client = self.enterContext(communicator(self.grid.locator, A__Endpoints="tcp -h 127.0.0.1"))
+        adapter = client.createObjectAdapter("A")
+        for encoding in (Ice.Encoding_1_0, Ice.Encoding_1_1):
+            observers = Observers(adapter)
+            self.new_session(master).setObservers(*(each.ice_encodingVersion(encoding) for each in observers.proxies))
+            expected = [str(each.ice_encodingVersion(encoding)) for each in proxies]
+            (objects,) = observers.wait("Object", "objectInit")
+            self.assertEqual([str(info.proxy) for info in objects if info.type == "::T"], expected)
+            (adapters,) = observers.wait("Adapter", "adapterInit")
+            self.assertEqual([(info.id, str(info.proxy), info.replicaGroupId) for info in adapters],
+                             [(name, text, f"{name}-group") for name, text in zip(names, expected)])
+
     def test_observers_are_called_through_glacier2(self) -> None:
         master = self.grid.add("Master", **ADMIN_SESSIONS).start()
         router_process = self.enterContext(Router(self.grid, "AdminSessionManager"))

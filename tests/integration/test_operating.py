@@ -1,6 +1,8 @@
 """`muster status`, `servers`, `nodes`, `replicas`, `events` and `completion` with a running grid."""
 
+import ctypes
 import os
+import select
 import unittest
 
 from support.commands import run
@@ -55,7 +57,8 @@ class ServerTest(OperatorTest):
         self.deploy(script("a", "seq 100000; echo oh >&2"), script("b", "echo hi"))
         self.muster("servers", "start", "*")
         last_lines = "99999\n100000\noh\ntest_server has registered\n"
-        wait_until(lambda: self.muster("servers", "logs", "a", "-n", "2") == last_lines, "both streams are shown")
+        notice = "--- stderr of a: a separate file, not in the order of time with stdout ---\n"  # on standard error
+        wait_until(lambda: self.muster("servers", "logs", "a", "-n", "2") == last_lines + notice, "both are shown")
         self.assertEqual(self.muster("servers", "logs", "a", "--lines=-1", "--file", "stdout").count("\n"), 100000)
         self.muster("servers", "logs", "a", "--file", "/etc/passwd", status=1)
         follower = self.in_background("servers", "logs", "-f", "*")
@@ -63,6 +66,29 @@ class ServerTest(OperatorTest):
         with open(self.grid.scratch / "b.err", "a") as file:
             file.write("later\n")
         follower.wait_line(r"b \| later")
+
+    def test_a_follower_does_not_read_a_silent_log_again_and_goes_on_after_its_rotation(self):
+        self.deploy(script("a", "echo hi"), script("b", "echo hi"))
+        self.muster("servers", "start", "*")
+        follower = self.in_background("servers", "logs", "-f", "*")
+
+        def append(name, *lines):
+            for line in lines:
+                with open(self.grid.scratch / name, "a") as file:
+                    file.write(line + "\n")
+                follower.wait_line(line)
+
+        append("a.err", "last words")
+        append("b.err", "one", "two")
+        libc, in_open = ctypes.CDLL(None), 0x20
+        openings = libc.inotify_init()
+        self.addCleanup(os.close, openings)
+        self.assertGreater(libc.inotify_add_watch(openings, bytes(self.grid.scratch / "a.err"), in_open), 0)
+        append("b.err", "three", "four", "five")
+        self.assertEqual(select.select([openings], [], [], 0)[0], [])
+        (self.grid.scratch / "a.err").rename(self.grid.scratch / "a.err.1")
+        append("a.err.1", "in the old file", "still there")
+        append("a.err", "in the new file", "and again")
 
     def test_events_come_from_a_remote_replica_and_name_the_user(self):
         self.deploy(server("a"))

@@ -231,6 +231,17 @@ class CheckTest(RolloutTest):
         undone = [one for one in self.agent.api().get("/events")["events"] if one["event"] == "undo_rollout"]
         self.assertRegex(undone[0]["detail"], "exit code 3$")
 
+    def test_the_output_of_a_failed_update_reaches_no_reader_and_no_event_log(self):
+        self.run_web()
+        self.muster("run", "web", "--keep", "--start-first", "--", "sh", "-c", "echo s3cret; exit 3", status=1)
+        admin, reader = self.agent.api(self.agent.token), self.agent.api()
+        self.assertIn("s3cret", str(admin.get("/rollouts")))
+        self.assertIn("exit code 3", str(reader.get("/rollouts")))
+        wait_until(lambda: "undo_rollout" in str(admin.get("/events")), "the event is written")
+        self.assertNotIn("s3cret", str(admin.get("/events")))
+        for target in ("/rollouts", "/applications", "/applications/web", "/problems", "/status", "/servers"):
+            self.assertNotIn("s3cret", str(reader.get(target)), target)
+
     def test_the_whole_output_of_a_failed_update_that_started_first_can_be_read(self):
         self.run_web()
         self.grid.add_agent("b", "--run-programs", self.agent).start()

@@ -297,7 +297,8 @@ class Release050Test(Release040Test):
     def test_both_replicas_list_the_versions_as_they_were(self):
         for replica in self.start_both():
             for name, versions in json.loads(self.text("versions.json")).items():
-                self.assertEqual(Api(replica).get(f"/applications/{name}/versions"), versions)
+                self.assertEqual(Api(replica).get(f"/applications/{name}/versions"),
+                                 [version | {"rollback_to": None} for version in versions])
 
     def test_a_rollback_brings_back_each_earlier_version(self):
         self.master.start()

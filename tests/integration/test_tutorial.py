@@ -71,7 +71,9 @@ class FiguresTest(unittest.TestCase):
                 r"change, no slave, 16 in flight \| 1/s", r"idle registry: resident memory \| MiB",
                 "reads through the agent, per second")
         ratios = [statistics.geometric_mean(to_better_peer), min(to_better_peer),
-                  *(re.search(rf"\| {row} \|[^|]+\|[^|]+\| ([\d.]+) \|", page)[1] for row in rows)]
+                  *(re.search(rf"\| {row} \|[^|]+\|[^|]+\| ([\d.]+) \|", page)[1] for row in rows),
+                  *(re.search(rf"\| {row} \|.* ([\d.]+) \|\n", page)[1]
+                    for row in ("add and remove a small application", "print the version"))]
         noise = int(re.search(r"differences below (\d+)% as noise", page)[1]) / 100
         claims = ["about the same" if abs(ratio - 1) < noise else f"{ratio:.1f} times" for ratio in map(float, ratios)]
         self.assertEqual(re.findall(r"\| ([\d.]+ times|about the same)", README), claims)

@@ -12,6 +12,7 @@ from support.commands import run
 from support.equal_servers import EqualServersTest
 from support.grid import MUSTER, WAIT_MAX_S, wait_until
 from support.nodes import is_alive
+from support.program import Program
 from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, ttl, wait_equal
 from support.takeover import PATIENT
@@ -88,6 +89,16 @@ class EachDirection:
         self.agent.consul.put("service/deregister/db")
         self.server.consul.put("maintenance?enable=true&token=" + self.server.token)
         self.wait_health({"a/db": "critical"}, "db")
+
+    def test_the_logs_on_both_machines_are_followed(self):
+        self.command_of(self.plain_program, "run", "web", "--copies", 2, "--on", "a,n", "--", "./web", "{port}",
+                        "say=first")
+        follower = self.enterContext(Program("env", f"MUSTER_TOKEN={self.server.token}",
+                                             *self.command("logs", "web", "--follow")))
+        wait_until(lambda: len(follower.lines) == 2, "the follower has the first lines")
+        for number, port in enumerate([*self.copies(2)] * 2, start=1):
+            ask(port, f"/write/{number}/{number}")
+            follower.wait_line(rf"\.{number}$")
 
     def test_a_machine_with_many_checks_and_a_script_stays_listed(self):
         folder = Path(self.grid.directory, "services")

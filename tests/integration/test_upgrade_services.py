@@ -56,6 +56,17 @@ class MixedServicesTest(MixedReplicas):
         self.wait_health(renewed="passing", resting="passing")
         wait_same_digest(self.master.database, self.slave.database)
 
+    def test_a_new_output_of_a_check_is_not_sent_to_a_released_slave(self):
+        self.start_mixed(MUSTER, RELEASED)
+        self.master.agent.register("web-1", Check=ttl())
+        self.master.agent.register("clock", Check=ttl("4s"))  # it expires after the output would have been stored
+        for output in ("first", "second"):
+            self.master.agent.put(f"check/fail/service:web-1?note={output}")
+        self.wait_health(clock="critical", **{"web-1": "critical"})
+        self.assertIn("output: second", self.muster("services", "describe", "web"))
+        self.assertEqual(self.master.agent.output("web-1"), "first")
+        wait_same_digest(self.master.database, self.slave.database)
+
     def test_a_released_master_hands_its_services_over_to_a_current_slave(self):
         self.check_services_across_a_handover(RELEASED, MUSTER)
 

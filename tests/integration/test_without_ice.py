@@ -37,6 +37,16 @@ else()
 endif()
 add_executable(greeter greeter.cpp)
 target_link_libraries(greeter PRIVATE muster::actors muster::arbiter)
+add_executable(parts parts.cpp)
+target_link_libraries(parts PRIVATE muster::message muster::receptionist muster::placement muster::routing)
+"""
+
+PARTS = """#include <muster/actor/test_system.hpp>
+#include <muster/receptionist/receptionist.hpp>
+int main() {
+  muster::testing::test_system env;
+  muster::receptionist::start(env.system, nullptr);
+}
 """
 
 
@@ -51,10 +61,15 @@ def without_ice(*command):
 def run(*command):
     result = subprocess.run(without_ice(*command), capture_output=True, text=True, timeout=850, check=False)
     assert result.returncode == 0, f"{command}: {result.stdout[-4000:]}{result.stderr[-4000:]}"
+    return result.stdout
 
 
 def first_sample(text):
     return text.split("```cpp\n")[1].split("```")[0]
+
+
+def last_listing(greeter):
+    return next((line for line in reversed(greeter.lines) if line.endswith("can greet")), None)
 
 
 @needs_prefix(*ONE_USER, "--mount")
@@ -69,6 +84,7 @@ class WithoutIceTest(unittest.TestCase):
     def build_programs(self, option):
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
         (self.folder / "greeter.cpp").write_text(first_sample((SOURCES / "README.md").read_text("utf-8")))
+        (self.folder / "parts.cpp").write_text(PARTS)
         guide = (SOURCES / "docs/guide/actors.md").read_text("utf-8").split("## Test a cluster")[1]
         (self.folder / "failover.cpp").write_text(first_sample(guide))
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
@@ -76,11 +92,21 @@ class WithoutIceTest(unittest.TestCase):
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
         run("cmake", "--build", self.folder / "build")
 
+    def assert_the_parts_link_no_ice(self):
+        link_line = run("ninja", "-C", self.folder / "build", "-t", "commands", "-s", "parts")
+        for part in ("message", "receptionist", "placement", "routing"):
+            self.assertIn(f"libmuster_{part}.a", link_line)
+        self.assertNotRegex(link_line, "libIce|-lIce|muster_ice|muster_slice")
+        run(self.folder / "build/parts")
+
     def assert_they_meet(self, first, second):
         build, address = self.folder / "build", f"127.0.0.1:{free_port()}"
         anna = self.enterContext(Program(*without_ice(build / first, "--name", "anna", "--listen", address)))
+        anna.wait_line("^Hello, anna$")
         bert = self.enterContext(Program(*without_ice(build / second, "--name", "bert", "--seed", address)))
-        wait_until(lambda: anna.lines[-1] == bert.lines[-1] == "anna bert can greet", "both list both nodes")
+        for program in (anna, bert):
+            program.wait_line("^Hello, bert$")
+        wait_until(lambda: last_listing(anna) == last_listing(bert) == "anna bert can greet", "both list both nodes")
 
     def test_find_package_and_pkg_config(self):
         with self.assertRaisesRegex(AssertionError, "error while loading shared libraries.*libIce"):
@@ -89,10 +115,12 @@ class WithoutIceTest(unittest.TestCase):
         self.build_programs(f"-DCMAKE_PREFIX_PATH={self.folder / 'prefix'}")
         self.assert_they_meet("greeter", "greeter_by_pkg_config")
         run(self.folder / "build/failover")
+        self.assert_the_parts_link_no_ice()
 
     def test_fetch_content(self):
         self.build_programs(f"-DMUSTER_SOURCES={SOURCES}")
         self.assert_they_meet("greeter", "greeter")
+        self.assert_the_parts_link_no_ice()
 
 
 if __name__ == "__main__":

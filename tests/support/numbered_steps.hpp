@@ -12,8 +12,8 @@ namespace muster::tests {
 /// Returns the commits of step `number` of a fixed test workload, which uses every kind of commit. Most steps are one
 /// commit. Every ninth step has three, which build a replacement for the store's whole content and swap it in. Step n
 /// stores the text `state <n>` as the store's metadata (`meta`), which thus shows how many steps were applied.
-inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
-  using replication::commit;
+inline std::vector<grid::replication::commit> numbered_step(std::uint64_t number) {
+  using grid::replication::commit;
   const auto make_value = [number](std::uint64_t key) {
     const std::uint64_t size = key % 7 == 0 ? 20'000 : 40 + key % 200;
     return bytes(size, static_cast<std::uint8_t>(number + key));
@@ -27,8 +27,8 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
     // Each row is {table, key, value}. A row without a value erases the key.
     part.rows = {{1, number, make_value(number)}, {2, number % 3, make_value(number + 1)}};
     if (number > 4) part.rows.push_back({1, number - 4, std::nullopt});
-    part.log_append = {{replication::serial{number}, replication::shared_bytes{make_value(number + 2)}}};
-    part.log_trim_below = replication::serial{number > 6 ? number - 6 : 0};
+    part.log_append = {{grid::lineage::serial{number}, grid::replication::shared_bytes{make_value(number + 2)}}};
+    part.log_trim_below = grid::lineage::serial{number > 6 ? number - 6 : 0};
     return out;
   }
   out.resize(3);
@@ -40,7 +40,7 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
       out[i].rows.push_back({1, number * 100 + key * 10 + i, make_value(key)});
     }
   }
-  out.back().log_append = {{replication::serial{number}, replication::shared_bytes{make_value(number)}}};
+  out.back().log_append = {{grid::lineage::serial{number}, grid::replication::shared_bytes{make_value(number)}}};
   return out;
 }
 
@@ -49,7 +49,7 @@ inline store_content content_after(std::uint64_t last) {
   store_content out;
   for (std::uint64_t number = 1; number <= last; ++number) {
     for (const auto& part : numbered_step(number)) {
-      if (part.operation == replication::commit::kind::changes) {
+      if (part.operation == grid::replication::commit::kind::changes) {
         out.apply(part);
         continue;
       }

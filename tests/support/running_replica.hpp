@@ -16,7 +16,7 @@
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/strand.hpp"
 #include "tests/support/event_recorder.hpp"
@@ -25,12 +25,12 @@
 namespace muster::tests {
 
 /// A store in memory. To simulate a restart, a test passes the same content to a new replica.
-class memory_store final : public replication::store {
+class memory_store final : public grid::replication::store {
  public:
   explicit memory_store(std::shared_ptr<store_content> content) : content_{std::move(content)} {}
 
-  result<void> commit(replication::commit&& step) override {
-    using kind = replication::commit::kind;
+  result<void> commit(grid::replication::commit&& step) override {
+    using kind = grid::replication::commit::kind;
     if (step.operation == kind::changes) {
       content_->apply(step);
       return {};
@@ -45,7 +45,7 @@ class memory_store final : public replication::store {
     return {};
   }
 
-  result<void> load(replication::load_visitor& visitor) override {
+  result<void> load(grid::replication::load_visitor& visitor) override {
     if (!content_->meta.empty()) {
       if (auto visited = visitor.meta(content_->meta); !visited) return visited;
     }
@@ -53,7 +53,7 @@ class memory_store final : public replication::store {
       if (auto visited = visitor.row(key.first, key.second, value); !visited) return visited;
     }
     for (const auto& [number, change] : content_->log) {
-      if (auto visited = visitor.log(replication::serial{number}, change); !visited) return visited;
+      if (auto visited = visitor.log(grid::lineage::serial{number}, change); !visited) return visited;
     }
     return {};
   }
@@ -64,40 +64,44 @@ class memory_store final : public replication::store {
 };
 
 /// A transport that reaches no other replica.
-class isolated_transport final : public registry::transport {
+class isolated_transport final : public grid::registry::transport {
  public:
-  void attach(registry::service& service) { service_ = &service; }
+  void attach(grid::registry::replica_runtime& runtime) { runtime_ = &runtime; }
 
-  void send(replication::outgoing) override {}
-  void discover(replication::discover request) override {
-    service_->inbox().handle_discovery_complete(request.question.round);
+  void send(grid::replication::outgoing) override {}
+  void discover(grid::replication::search_request request) override {
+    runtime_->driver().post_search_event(request.question.round, grid::replication::search_events::complete{});
   }
-  void forward(replication::peer_id, registry::adapter_registration, registry::registration_done done) override {
+  void forward(grid::replication::peer_id, grid::registry::adapter_registration,
+               grid::registry::registration_done done) override {
     done(unreachable());
   }
-  void forward(replication::peer_id, registry::process_registration, registry::registration_done done) override {
+  void forward(grid::replication::peer_id, grid::registry::process_registration,
+               grid::registry::registration_done done) override {
     done(unreachable());
   }
-  void shut_down(replication::peer_id) override {}
-  void inspect(replication::peer_id, const node_protocol::inspection&,
-               const node_protocol::inspection_done& done) override {
+  void shut_down(grid::replication::peer_id) override {}
+  void inspect(grid::replication::peer_id, const grid::node::protocol::inspection&,
+               const grid::node::protocol::inspection_done& done) override {
     done(fail(errc::outcome_unknown, "no other replica can be reached"));
   }
 
  private:
-  static registry::registration_outcome unreachable() {
-    return std::unexpected<registry::registration_refusal>{
-        {registry::registration_failure::unavailable, "no other replica can be reached"}};
+  static grid::registry::registration_outcome unreachable() {
+    return std::unexpected<grid::registry::registration_refusal>{
+        {grid::registry::registration_failure::unavailable, "no other replica can be reached"}};
   }
 
-  registry::service* service_{nullptr};
+  grid::registry::replica_runtime* runtime_{nullptr};
 };
 
 /// Writes no file when the replica saves a diverged tail (changes that it must drop because its master lacks them).
-class no_tail_files final : public registry::diverged_tail_files {
+class no_tail_files final : public grid::registry::diverged_tail_files {
  public:
-  result<std::string> save_database(const registry::backup&) override { return fail(errc::unsupported, "no files"); }
-  result<std::string> save(const replication::save_tail& tail) override { return tail.suggested_name; }
+  result<std::string> save_database(const grid::registry::backup&) override {
+    return fail(errc::unsupported, "no files");
+  }
+  result<std::string> save(const grid::replication::save_tail& tail) override { return tail.suggested_name; }
   result<std::vector<std::string>> find_undecided() override { return {}; }
 };
 
@@ -105,41 +109,41 @@ class no_tail_files final : public registry::diverged_tail_files {
 /// multicast is off unless the properties in `extra_properties` enable it.
 class running_replica {
  public:
-  using servants = std::vector<std::function<result<void>(const ice::servant_context&)>>;
+  using servants = std::vector<std::function<result<void>(const grid::ice::servant_context&)>>;
 
   explicit running_replica(const config::property_map& extra_properties = {}, servants extra_servants = {},
                            std::shared_ptr<store_content> content = std::make_shared<store_content>())
       : content_{std::move(content)}, settings_{settings_with(extra_properties)}, store_{content_} {
-    communicator_ = value_or_throw(ice::make_communicator(settings_, properties_with(extra_properties), log));
-    ice::registry_host_options host_options;
+    communicator_ = value_or_throw(grid::ice::make_communicator(settings_, properties_with(extra_properties), log));
+    grid::ice::registry_host_options host_options;
     host_options.settings = settings_;
     host_options.host_name = "test-host";
     host_options.seed = 42;
-    host_ =
-        value_or_throw(ice::registry_host::make(communicator_, host_options, {background_, log, metrics},
-                                                {.add_servants = std::move(extra_servants),
-                                                 .on_ready = [this] { ready_.set_value(); },
-                                                 .on_end = [this](const std::string& reason) { log_end(reason); }}));
-    registry::service_options options;
+    host_ = value_or_throw(
+        grid::ice::registry_host::make(communicator_, host_options, {background_, log, metrics},
+                                       {.add_servants = std::move(extra_servants),
+                                        .on_ready = [this] { ready_.set_value(); },
+                                        .on_end = [this](const std::string& reason) { log_end(reason); }}));
+    grid::registry::replica_runtime_options options;
     options.instance_name = settings_.instance_name;
     options.own_report = host_->endpoints();
     options.dynamic_registration = settings_.dynamic_registration;
     options.replication.name = settings_.replica_name;
-    options.replication.role = settings_.is_master() ? replication::role::master : replication::role::slave;
+    options.replication.role = settings_.is_master() ? grid::replication::role::master : grid::replication::role::slave;
     options.sessions.sessions_max_per_kind = settings_.sessions.sessions_max;
-    service_ = value_or_throw(registry::service::make(std::move(options),
-                                                      {.strand = strand_,
-                                                       .store = store_,
-                                                       .peers = peers_,
-                                                       .tails = tails_,
-                                                       .log = log,
-                                                       .metrics = metrics,
-                                                       .listener = *host_},
-                                                      /*seed=*/7));
-    peers_.attach(*service_);
-    host_->attach(*service_);
+    runtime_ = value_or_throw(grid::registry::replica_runtime::make(std::move(options),
+                                                                    {.strand = strand_,
+                                                                     .store = store_,
+                                                                     .peers = peers_,
+                                                                     .tails = tails_,
+                                                                     .log = log,
+                                                                     .metrics = metrics,
+                                                                     .listener = *host_},
+                                                                    /*seed=*/7));
+    peers_.attach(*runtime_);
+    host_->attach(*runtime_);
     host_->start();
-    service_->start();
+    runtime_->start();
   }
 
   running_replica(const running_replica&) = delete;
@@ -152,35 +156,35 @@ class running_replica {
       throw std::runtime_error{"the replica was not ready in time"};
     }
     const auto deadline = os::now() + wait_timeout;
-    while (service_->current()->view.builtins->locator().is_null() ||
-           !service_->current()->view.builtins->locator().has_endpoints()) {
+    while (runtime_->current()->view.builtins->locator().is_null() ||
+           !runtime_->current()->view.builtins->locator().has_endpoints()) {
       if (os::now() > deadline) throw std::runtime_error{"the well-known objects did not get their endpoints in time"};
       wait_for_strand();
     }
   }
 
   void stop() {
-    if (!service_) return;
+    if (!runtime_) return;
     host_->close();
     std::promise<void> stopped;
-    service_->stop([&] { stopped.set_value(); });
+    runtime_->stop([&] { stopped.set_value(); });
     stopped.get_future().wait_for(wait_timeout);
     background_.stop();
     communicator_->destroy();
     strand_.stop();
-    service_.reset();
+    runtime_.reset();
     host_.reset();
   }
 
-  [[nodiscard]] registry::service& service() noexcept { return *service_; }
-  [[nodiscard]] ice::registry_host& host() noexcept { return *host_; }
-  [[nodiscard]] const config::registry_settings& settings() const noexcept { return settings_; }
+  [[nodiscard]] grid::registry::replica_runtime& runtime() noexcept { return *runtime_; }
+  [[nodiscard]] grid::ice::registry_host& host() noexcept { return *host_; }
+  [[nodiscard]] const grid::daemon::registry_settings& settings() const noexcept { return settings_; }
   [[nodiscard]] const std::shared_ptr<store_content>& content() const noexcept { return content_; }
 
   /// Proposes a change and waits for the answer.
-  result<replication::serial> propose(catalog::change change) {
-    std::promise<result<replication::serial>> answer;
-    service_->propose(std::move(change), [&](auto outcome) { answer.set_value(std::move(outcome)); });
+  result<grid::lineage::serial> propose(grid::catalog::change change) {
+    std::promise<result<grid::lineage::serial>> answer;
+    runtime_->propose(std::move(change), [&](auto outcome) { answer.set_value(std::move(outcome)); });
     return answer.get_future().get();
   }
 
@@ -197,7 +201,7 @@ class running_replica {
   }
 
   event_recorder log;
-  metrics::registry_metrics metrics;
+  grid::daemon::metrics::registry_metrics metrics;
 
  private:
   static constexpr std::chrono::seconds wait_timeout{20};
@@ -220,8 +224,8 @@ class running_replica {
     return properties;
   }
 
-  static config::registry_settings settings_with(const config::property_map& extra_properties) {
-    return value_or_throw(config::read_registry_settings(properties_with(extra_properties))).settings;
+  static grid::daemon::registry_settings settings_with(const config::property_map& extra_properties) {
+    return value_or_throw(grid::daemon::read_registry_settings(properties_with(extra_properties))).settings;
   }
 
   void wait_for_strand() {
@@ -232,14 +236,15 @@ class running_replica {
 
   void log_end(const std::string& reason) { log.write(event{severity::error, "must_end"}.with("message", reason)); }
 
-  [[nodiscard]] std::string proxy_text(const std::string& identity, const catalog::encoded_proxy& endpoints) const {
+  [[nodiscard]] std::string proxy_text(const std::string& identity,
+                                       const grid::catalog::encoded_proxy& endpoints) const {
     auto proxy = value_or_throw(ice::to_proxy(communicator_, endpoints.content()));
     if (!proxy) throw std::runtime_error{"the adapter is not open"};
     return communicator_->proxyToString(proxy->ice_identity(Ice::stringToIdentity(identity)));
   }
 
   const std::shared_ptr<store_content> content_;
-  const config::registry_settings settings_;
+  const grid::daemon::registry_settings settings_;
   memory_store store_;
   isolated_transport peers_;
   no_tail_files tails_;
@@ -248,8 +253,8 @@ class running_replica {
   std::promise<void> ready_;
   std::future<void> ready_future_{ready_.get_future()};
   Ice::CommunicatorPtr communicator_;
-  std::unique_ptr<ice::registry_host> host_;
-  std::unique_ptr<registry::service> service_;
+  std::unique_ptr<grid::ice::registry_host> host_;
+  std::unique_ptr<grid::registry::replica_runtime> runtime_;
 };
 
 }  // namespace muster::tests

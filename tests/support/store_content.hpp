@@ -20,7 +20,7 @@ struct store_content {
 
   friend bool operator==(const store_content&, const store_content&) = default;
 
-  void write(const std::vector<replication::row_write>& writes) {
+  void write(const std::vector<grid::replication::row_write>& writes) {
     for (const auto& row : writes) {
       if (row.value) {
         rows[{row.table, row.key}] = *row.value;
@@ -30,14 +30,14 @@ struct store_content {
     }
   }
 
-  void append_log(const std::vector<replication::log_entry>& entries) {
+  void append_log(const std::vector<grid::replication::log_entry>& entries) {
     for (const auto& entry : entries) {
       const byte_view change = entry.change.view();
       log[entry.number.value()] = bytes{change.begin(), change.end()};
     }
   }
 
-  void apply(const replication::commit& step) {
+  void apply(const grid::replication::commit& step) {
     write(step.rows);
     append_log(step.log_append);
     log.erase(log.begin(), log.lower_bound(step.log_trim_below.value()));
@@ -45,8 +45,9 @@ struct store_content {
   }
 };
 
-/// Reads a store into a `store_content`. Fails if the records arrive in an order that `replication::store` forbids.
-class content_reader final : public replication::load_visitor {
+/// Reads a store into a `store_content`. Fails if the records arrive in an order that `grid::replication::store`
+/// forbids.
+class content_reader final : public grid::replication::load_visitor {
  public:
   [[nodiscard]] const store_content& content() const noexcept { return content_; }
 
@@ -67,7 +68,7 @@ class content_reader final : public replication::load_visitor {
     return {};
   }
 
-  result<void> log(replication::serial number, byte_view change) override {
+  result<void> log(grid::lineage::serial number, byte_view change) override {
     if (!content_.log.empty() && content_.log.rbegin()->first >= number.value()) {
       return fail(errc::corrupt, "the log must come in the order of its numbers");
     }

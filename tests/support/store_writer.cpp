@@ -45,7 +45,7 @@ std::string error_text(const error& cause) { return fmt::format("{} {}", to_stri
 
 class writer {
  public:
-  writer(os::lmdb_store& store, const tests::store_content& content)
+  writer(grid::replication::lmdb_store& store, const tests::store_content& content)
       : store_{store}, meta_{content.meta}, last_step_{tests::last_step_in(content)} {
     for (const auto& [row_key, value] : content.rows) {
       if (row_key.first == fill_table) added_keys_.push_back(row_key.second);
@@ -85,7 +85,7 @@ class writer {
 
   result<void> add_row(std::uint64_t size) {
     const std::uint64_t key = added_keys_.empty() ? 1 : added_keys_.back() + 1;
-    replication::commit transaction;
+    grid::replication::commit transaction;
     transaction.rows = {{fill_table, key, bytes(size, static_cast<std::uint8_t>(key))}};
     transaction.meta = meta_;
     auto outcome = store_.commit(std::move(transaction));
@@ -95,7 +95,7 @@ class writer {
 
   result<std::string> erase(std::uint64_t count) {
     for (std::uint64_t i = 0; i < count && !added_keys_.empty(); ++i) {
-      replication::commit transaction;
+      grid::replication::commit transaction;
       transaction.rows = {{fill_table, added_keys_.back(), std::nullopt}};
       transaction.meta = meta_;
       if (auto outcome = store_.commit(std::move(transaction)); !outcome) return fail(std::move(outcome).error());
@@ -104,19 +104,20 @@ class writer {
     return fmt::format("erased {}", count);
   }
 
-  os::lmdb_store& store_;
+  grid::replication::lmdb_store& store_;
   bytes meta_;
   std::uint64_t last_step_;
   std::vector<std::uint64_t> added_keys_;
 };
 
 int run(const std::string& directory, std::uint64_t limit_mib) {
-  auto data = os::data_directory::acquire(directory);
+  auto data = grid::replication::data_directory::acquire(directory);
   if (!data) {
     print_line("refused " + error_text(data.error()));
     return 1;
   }
-  auto store = os::lmdb_store::open(*data, {.map_bytes = std::uint64_t{1} << 20U, .map_limit_bytes = limit_mib << 20U});
+  auto store = grid::replication::lmdb_store::open(
+      *data, {.map_bytes = std::uint64_t{1} << 20U, .map_limit_bytes = limit_mib << 20U});
   if (!store) {
     print_line("refused " + error_text(store.error()));
     return 1;

@@ -16,6 +16,7 @@ write_replica_config() { # write_replica_config NAME PORT
     echo "IceGrid.Registry.Client.Endpoints=tcp -h 127.0.0.1 -p $port"
     echo "IceGrid.Registry.Server.Endpoints=tcp -h 127.0.0.1"
     echo "IceGrid.Registry.Internal.Endpoints=tcp -h 127.0.0.1"
+    echo "IceGrid.Registry.Discovery.Enabled=0"
     echo "IceGrid.Registry.DynamicRegistration=1"
     echo "IceGrid.Registry.CryptPasswords=$data/passwords"
     echo "IceGrid.Registry.AdminCryptPasswords=$data/passwords"
@@ -116,8 +117,8 @@ deploy_examples() {
   if grep -qE '^web( |$)' <<<"$deployed"; then
     "$muster" run web "$login" --keep >/dev/null || true # waits for the copies, or says why they fail
   else
-    "$muster" run web "$login" --copies 2 --check /health --as "$(id -un)" -- examples/web --port '{port}' >/dev/null ||
-      die "cannot run examples/web"
+    "$muster" run web "$login" --copies 2 --check /health --as "$(id -un)" -- \
+      examples/web --host 127.0.0.1 --port '{port}' >/dev/null || die "cannot run examples/web"
   fi
   echo "$PWD" >"$data/checkout"
 }

@@ -7,7 +7,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 struct app_verb_row {
@@ -187,4 +187,4 @@ result<app_command_line> parse_app_command_line(std::span<const std::string> arg
   return parse_verb("muster app", declare_app, arguments);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

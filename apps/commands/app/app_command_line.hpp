@@ -7,7 +7,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -67,4 +67,4 @@ void declare_app(verb_parser& app, app_command_line& line);
 /// Declares `muster remove`, which is short for `muster app remove`.
 void declare_remove(verb_parser& verb, app_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using ::testing::ElementsAre;
@@ -52,4 +52,4 @@ TEST(app_command_line, names_a_missing_or_unexpected_argument) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

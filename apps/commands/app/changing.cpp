@@ -21,6 +21,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/conflicts.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_change.hpp"
@@ -35,25 +36,34 @@ namespace json = boost::json;
 /// The change of one application.
 struct planned_change {
   std::string name;
-  const valid_file* after{};             ///< null for a removal
-  const catalog::application* before{};  ///< null if the registry does not have the application
-  descriptor::difference servers{};
+  const valid_file* after{};                   ///< null for a removal
+  const grid::catalog::application* before{};  ///< null if the registry does not have the application
+  grid::catalog::descriptor::difference servers{};
 };
 
-result<std::vector<planned_change>> plan_changes(const config::app_command_line& line,
-                                                 const std::vector<valid_file>& files, const catalog::state& stored) {
+/// Returns the application's name if the command need not read the other applications, or else an empty string. The
+/// master finds the conflicts with them too, but only for one change at a time, and not in a dry run.
+std::string only_application(const app_command_line& line, const std::vector<valid_file>& files) {
+  if (line.is_dry_run || files.size() + line.names.size() != 1) return {};
+  if (files.empty()) return line.names.front();
+  const auto& name = files.front().application->name;
+  return grid::catalog::check_groups_exist(grid::catalog::state{}, files.front().expanded, name) ? name : "";
+}
+
+result<std::vector<planned_change>> plan_changes(const app_command_line& line, const std::vector<valid_file>& files,
+                                                 const grid::catalog::state& stored) {
   std::vector<planned_change> changes;
   changes.reserve(files.size() + line.names.size());
   for (const valid_file& file : files) changes.push_back({file.application->name, &file});
   for (const std::string& name : line.names) changes.push_back({name});
-  const descriptor::contents empty;
+  const grid::catalog::descriptor::contents empty;
   for (planned_change& change : changes) {
     if (std::ranges::count(changes, change.name, &planned_change::name) > 1) {
       return fail(errc::invalid_argument, "application '{}' is given more than once", change.name);
     }
     change.before = stored.find_application(change.name);
-    change.servers = descriptor::difference_of(change.before ? *change.before->owned : empty,
-                                               change.after ? change.after->expanded : empty);
+    change.servers = grid::catalog::descriptor::difference_of(change.before ? *change.before->owned : empty,
+                                                              change.after ? change.after->expanded : empty);
   }
   return changes;
 }
@@ -72,7 +82,7 @@ void add_outdated_servers(planned_change& change, const grid_connection& grid) {
 
 /// Whether the master may make the change as a rolling update. Without `--rolling`, it does so if several members of a
 /// group must restart.
-bool may_roll(const config::app_command_line& line, const planned_change& change) {
+bool may_roll(const app_command_line& line, const planned_change& change) {
   if (!change.before || line.restarts || line.refuses_restarts || line.is_forced) return false;
   return line.rolls || change.servers.changed.size() + change.servers.restarted.size() > 1;
 }
@@ -87,15 +97,15 @@ bool has_kept_servers(const std::string& application, const grid_connection& gri
          });
 }
 
-result<void> check_existence(const config::app_command_line& line, const planned_change& change) {
-  if (change.before && line.verb == config::app_verb::add) {
+result<void> check_existence(const app_command_line& line, const planned_change& change) {
+  if (change.before && line.verb == app_verb::add) {
     return fail(errc::already_exists, "application '{}' already exists; use `muster app update` to replace it",
                 change.name);
   }
-  if (!change.before && line.verb == config::app_verb::update) {
+  if (!change.before && line.verb == app_verb::update) {
     return fail(errc::not_found, "application '{}' does not exist; use `muster app add` to deploy it", change.name);
   }
-  if (!change.before && line.verb == config::app_verb::remove) {
+  if (!change.before && line.verb == app_verb::remove) {
     return fail(errc::not_found, "application '{}' does not exist; `muster app list` shows the names", change.name);
   }
   return {};
@@ -115,10 +125,10 @@ result<void> check_nothing_stops(const planned_change& change, const grid_connec
   return {};
 }
 
-catalog::change to_catalog_change(const planned_change& change) {
-  if (!change.after) return catalog::remove_application{change.name};
-  if (!change.before) return catalog::add_application{/*uuid=*/{}, /*edit=*/{}, change.after->application};
-  return catalog::sync_application{/*edit=*/{}, change.after->application};
+grid::catalog::change to_catalog_change(const planned_change& change) {
+  if (!change.after) return grid::catalog::remove_application{change.name};
+  if (!change.before) return grid::catalog::add_application{/*uuid=*/{}, /*edit=*/{}, change.after->application};
+  return grid::catalog::sync_application{/*edit=*/{}, change.after->application};
 }
 
 void report_refusal(const planned_change& change, const error& cause, report& out) {
@@ -126,27 +136,27 @@ void report_refusal(const planned_change& change, const error& cause, report& ou
 }
 
 /// Tries the changes on a local copy of the registry's applications, and reports each change that fails.
-void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
-                   catalog::state catalog_copy, const grid_connection& grid, report& out) {
+void check_on_copy(const app_command_line& line, const std::vector<planned_change>& changes,
+                   grid::catalog::state catalog_copy, const grid_connection& grid, report& out) {
   // Give each trial change a new serial number, because `apply` uses it as the database key of a new application. The n
   // applications in `catalog_copy` have the keys 1 to n, so continue from n + 1.
   std::uint64_t last_serial = catalog_copy.applications().size();
   for (const planned_change& change : changes) {
     if (!change.before && !change.after && has_kept_servers(change.name, grid)) continue;
-    std::vector<catalog::row> unused_rows;
+    std::vector<grid::catalog::row> unused_rows;
     auto accepted = check_existence(line, change);
     if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, grid);
     if (accepted && line.rolls && change.before) {
-      accepted = catalog::check_can_roll(*change.before->owned, change.after->expanded);
+      accepted = grid::catalog::check_can_roll(*change.before->owned, change.after->expanded);
     }
-    if (accepted) accepted = catalog::apply(catalog_copy, to_catalog_change(change), ++last_serial, unused_rows);
+    if (accepted) accepted = grid::catalog::apply(catalog_copy, to_catalog_change(change), ++last_serial, unused_rows);
     if (!accepted) report_refusal(change, accepted.error(), out);
   }
 }
 
 /// Checks the `<target>` names on the command line. They apply to all files, so a name is unknown only if no file
 /// defines it.
-void check_targets(const config::app_command_line& line, const std::vector<planned_change>& changes, report& out) {
+void check_targets(const app_command_line& line, const std::vector<planned_change>& changes, report& out) {
   for (const planned_change& change : changes) {
     if (!change.after) continue;
     auto unknown = change.after->unknown_targets;
@@ -154,20 +164,20 @@ void check_targets(const config::app_command_line& line, const std::vector<plann
       std::erase_if(unknown,
                     [&](const auto& one) { return std::ranges::count(other.after->unknown_targets, one) == 0; });
     }
-    const auto intended = api::check_unknown_targets(unknown, change.before, change.after->expanded);
+    const auto intended = grid::front_end::api::check_unknown_targets(unknown, change.before, change.after->expanded);
     if (intended) continue;
-    line.verb == config::app_verb::diff ? out.warn(intended.error().message)
-                                        : report_refusal(change, intended.error(), out);
+    line.verb == app_verb::diff ? out.warn(intended.error().message) : report_refusal(change, intended.error(), out);
   }
 }
 
 /// Refuses changes by which servers would lose their data. The command checks this itself, so that it also protects
 /// the servers of IceGrid's registry, and those of a master that does not know the rule.
-void check_data_loss(const config::app_command_line& line, const std::vector<planned_change>& changes, report& out) {
+void check_data_loss(const app_command_line& line, const std::vector<planned_change>& changes, report& out) {
   for (const planned_change& change : changes) {
     if (!change.after || line.allows_data_loss) continue;
-    const auto lost = api::lost_data(change.before, *change.after->application, change.after->expanded);
-    const auto harmless = api::check_no_data_lost(lost, "--allow-data-loss");
+    const auto lost =
+        grid::front_end::api::lost_data(change.before, *change.after->application, change.after->expanded);
+    const auto harmless = grid::front_end::api::check_no_data_lost(lost, "--allow-data-loss");
     if (harmless) continue;
     line.is_dry_run ? out.warn(harmless.error().message) : report_refusal(change, harmless.error(), out);
   }
@@ -185,8 +195,7 @@ void report_if_unconfirmed(const grid_connection& grid, report& out) {
 }
 
 /// Takes the `--delay` and `--stable` that `line` omits from the application's stored update strategy.
-config::app_command_line with_stored_strategy(config::app_command_line line, const std::string& name,
-                                              const grid_connection& grid) {
+app_command_line with_stored_strategy(app_command_line line, const std::string& name, const grid_connection& grid) {
   const auto application = grid.call_route("GET", {"applications", name});
   const auto* strategy = application ? application->as_object().if_contains("strategy") : nullptr;
   if (strategy == nullptr) return line;
@@ -197,20 +206,21 @@ config::app_command_line with_stored_strategy(config::app_command_line line, con
 }
 
 /// The id of a running rollout that makes exactly this change, or an empty string.
-std::string find_same_rollout(const config::app_command_line& line, const valid_file& file,
-                              const grid_connection& grid) {
+std::string find_same_rollout(const app_command_line& line, const valid_file& file, const grid_connection& grid) {
   const auto application = grid.call_route("GET", {"applications", file.application->name});
   const auto target = application ? operate::rollout_target_of(*application) : std::nullopt;
   const auto timed = with_stored_strategy(line, file.application->name, grid);
-  catalog::update_strategy wanted;
+  grid::catalog::update_strategy wanted;
   wanted.delay = parse_duration(timed.delay).value_or(wanted.delay);
   wanted.stable_time = parse_duration(timed.stable_time).value_or(wanted.stable_time);
   if (!target || !target->has_timing_of(wanted)) return {};
-  return target->descriptor.as_object() == api::application_json(*file.application, file.expanded) ? target->id : "";
+  return target->descriptor.as_object() == grid::front_end::api::application_json(*file.application, file.expanded)
+             ? target->id
+             : "";
 }
 
-result<void> send_rolling_change(const config::app_command_line& line, const planned_change& change,
-                                 const std::string& id, registry_access& access) {
+result<void> send_rolling_change(const app_command_line& line, const planned_change& change, const std::string& id,
+                                 registry_access& access) {
   const auto& grid = **access.connect();
   operate::rollout_follower follower{line.properties, {line.program, change.name, id}};
   auto outcome = follower.await_or_join(
@@ -223,7 +233,7 @@ result<void> send_rolling_change(const config::app_command_line& line, const pla
 
 /// Sends the change to the registry. `access` must be connected. After a success it is still connected, perhaps to a
 /// new master.
-result<void> send_change(const config::app_command_line& line, const planned_change& change, registry_access& access) {
+result<void> send_change(const app_command_line& line, const planned_change& change, registry_access& access) {
   const auto& grid = **access.connect();
   if (may_roll(line, change)) {
     const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));  // empty at IceGrid's registry
@@ -240,7 +250,7 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
 
 /// Sends the change, unless this is a dry run, and updates its list of restarted servers. It compares process ids to
 /// find out which of the servers with changed properties have restarted.
-result<void> carry_out(const config::app_command_line& line, planned_change& change, registry_access& access) {
+result<void> carry_out(const app_command_line& line, planned_change& change, registry_access& access) {
   auto& servers = change.servers;
   std::map<std::string, int> pids;
   for (const std::string& id : servers.changed) {
@@ -294,27 +304,26 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
 
 /// Warns if the change hides registered instances. Except in a dry run, the master rejects such a change unless the
 /// operator has accepted that. IceGrid's registry lacks the route.
-void warn_of_hiding(const config::app_command_line& line, const planned_change& change, const grid_connection& grid,
+void warn_of_hiding(const app_command_line& line, const planned_change& change, const grid_connection& grid,
                     report& out) {
   if (!change.after || (!line.is_dry_run && !line.allows_down_nodes)) return;
-  const catalog::change sync = catalog::sync_application{/*edit=*/{}, change.after->application};
+  const grid::catalog::change sync = grid::catalog::sync_application{/*edit=*/{}, change.after->application};
   const auto checked = operate::call_route(std::bind_front(&grid_connection::call, &grid), "POST", {"changes", "check"},
-                                           /*parameters=*/{}, bytes_to_base64(catalog::encode(sync)));
+                                           /*parameters=*/{}, bytes_to_base64(grid::catalog::encode(sync)));
   if (const auto hidden = checked ? operate::field(*checked, "hides") : ""; !hidden.empty()) out.warn(hidden);
 }
 
 /// Checks for unfinished rollouts before any file is deployed. The master checks this too, but one file at a time.
-void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
+void check_rollouts(const app_command_line& line, const std::vector<planned_change>& changes,
                     const grid_connection& grid, report& out) {
-  const auto rollouts = member_of_applications(grid, "rollout");
   for (const planned_change& change : changes) {
-    const auto* rollout = rollouts.if_contains(api::to_json_text(change.name));
-    if (rollout == nullptr) continue;
+    const auto listed = list_with_application(grid, change.name).value_or(json::array{});
+    const auto rollout = rollout_in(listed.as_array(), std::string{grid::front_end::api::to_json_text(change.name)});
+    if (rollout.is_null()) continue;
     if (may_roll(line, change) && !find_same_rollout(line, *change.after, grid).empty()) continue;  // this is a retry
     const auto found = fmt::format("application '{}' has an unfinished rollout ({})", change.name,
-                                   printable(operate::rollout_text(*rollout)));
-    const bool needs_force =
-        change.after != nullptr && !line.is_forced && operate::field(*rollout, "running") == "true";
+                                   printable(operate::rollout_text(rollout)));
+    const bool needs_force = change.after != nullptr && !line.is_forced && operate::field(rollout, "running") == "true";
     if (!needs_force) {
       // Warn that more servers may restart than this command lists. The list is computed from the stored descriptor,
       // but during a rollout some servers run another version.
@@ -330,17 +339,18 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
   }
 }
 
-void report_change(const config::app_command_line& line, const planned_change& change, report& out) {
+void report_change(const app_command_line& line, const planned_change& change, report& out) {
   const auto* after = change.after ? change.after->application.get() : nullptr;
-  const char* outcome = api::outcome_of(change.before, after);
-  json::object summary{{"name", api::to_json_text(change.name)}, {"outcome", outcome}, {"dry_run", line.is_dry_run}};
-  if (change.after) summary["file"] = api::to_json_text(change.after->path);
+  const char* outcome = grid::front_end::api::outcome_of(change.before, after);
+  json::object summary{
+      {"name", grid::front_end::api::to_json_text(change.name)}, {"outcome", outcome}, {"dry_run", line.is_dry_run}};
+  if (change.after) summary["file"] = grid::front_end::api::to_json_text(change.after->path);
   std::string text = fmt::format("application '{}' {}{}\n", change.name, line.is_dry_run ? "would be " : "", outcome);
-  summary["servers"] = api::servers_json(change.servers);
+  summary["servers"] = grid::front_end::api::servers_json(change.servers);
   text += servers_text(summary["servers"].as_object());
   // Print the changed values only in a dry run. They may be secrets, which should stay out of deployment logs.
   if (line.is_dry_run) {
-    summary["changes"] = api::changed_values(change.before, after);
+    summary["changes"] = grid::front_end::api::changed_values(change.before, after);
     text += changes_text(summary["changes"].as_array());
   }
   out.add(std::move(summary), text);
@@ -348,16 +358,17 @@ void report_change(const config::app_command_line& line, const planned_change& c
 
 }  // namespace
 
-void change_applications(const config::app_command_line& line, report& out) {
-  using purpose = ice::admin_client::purpose;
+void change_applications(const app_command_line& line, report& out) {
+  using purpose = grid::ice::admin_client::purpose;
   registry_access access{line, line.is_dry_run ? purpose::for_reading : purpose::for_writing};
   auto files = read_valid_files(line.files, access.reader_options(), out);
   if (out.has_errors()) return;
   access.warn_of_unused_template_options(/*needs_no_registry=*/false);
-  const auto stored = access.copy_applications();
+  const auto stored = access.copy_applications(only_application(line, files));
   if (!stored) return out.add_error(stored.error());
   const auto& grid = **access.connect();
-  for (valid_file& file : files) api::adopt_defaults_of_ice_38(*file.application, file.expanded, *stored);
+  for (valid_file& file : files)
+    grid::front_end::api::adopt_defaults_of_ice_38(*file.application, file.expanded, *stored);
   auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
   for (planned_change& change : *changes) {
@@ -371,7 +382,8 @@ void change_applications(const config::app_command_line& line, report& out) {
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, grid, out);
   for (planned_change& change : *changes) {
-    const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access)};
+    const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access),
+                                                   {{"app", change.name}}};
     warn_of_hiding(line, change, **access.connect(), out);
     if (const auto done = carry_out(line, change, access); !done) return report_refusal(change, done.error(), out);
     report_change(line, change, out);

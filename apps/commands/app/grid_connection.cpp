@@ -4,7 +4,16 @@
 
 namespace muster::apps::app {
 
-operate::pairs rollout_parameters(const config::app_command_line& line) {
+result<boost::json::value> read_for_application(const operate::route_caller& call, std::string_view list,
+                                                const std::string& name) {
+  if (!name.empty()) {
+    auto part = operate::call_route(call, "GET", {list}, {{"app", name}});
+    if (part || part.error().code != errc::conflict) return part;
+  }
+  return operate::call_route(call, "GET", {list});
+}
+
+operate::pairs rollout_parameters(const app_command_line& line) {
   operate::pairs out;
   if (!line.delay.empty()) out.emplace_back("delay", line.delay);
   if (!line.stable_time.empty()) out.emplace_back("stable", line.stable_time);
@@ -13,7 +22,7 @@ operate::pairs rollout_parameters(const config::app_command_line& line) {
   return out;
 }
 
-result<void> grid_connection::send_by_route(const catalog::change& change, const config::app_command_line& line,
+result<void> grid_connection::send_by_route(const grid::catalog::change& change, const app_command_line& line,
                                             const std::string& rollout_id) const {
   auto parameters = rollout_parameters(line);
   if (line.restarts || line.refuses_restarts) parameters.emplace_back("restart", line.restarts ? "true" : "false");
@@ -21,7 +30,7 @@ result<void> grid_connection::send_by_route(const catalog::change& change, const
   if (line.rolls) parameters.emplace_back("rolling", "true");
   if (!rollout_id.empty()) parameters.emplace_back("rollout", rollout_id);
   return operate::call_route(std::bind_front(&grid_connection::call, this), "POST", {"changes"}, parameters,
-                             bytes_to_base64(catalog::encode(change)))
+                             bytes_to_base64(grid::catalog::encode(change)))
       .transform([](const auto&) {});
 }
 

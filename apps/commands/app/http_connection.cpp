@@ -10,13 +10,13 @@ namespace {
 
 class http_connection final : public grid_connection {
  public:
-  http_connection(const agent_client& agent, ice::admin_client::purpose purpose)
-      : agent_{agent}, reads_at_master_{purpose == ice::admin_client::purpose::for_writing} {}
+  http_connection(const agent_client& agent, grid::ice::admin_client::purpose purpose)
+      : agent_{agent}, reads_at_master_{purpose == grid::ice::admin_client::purpose::for_writing} {}
 
-  result<std::vector<IceGrid::ApplicationInfo>> applications() override {
+  result<std::vector<IceGrid::ApplicationInfo>> applications(const std::string& only) override {
     // Read the descriptors from any replica, even a slave. The master's answer can be too large for a slave to forward,
     // and an active slave has every acknowledged change anyway.
-    const auto answer = operate::call_route(std::bind_front(&agent_client::call, &agent_), "GET", {"descriptors"});
+    const auto answer = read_for_application(std::bind_front(&agent_client::call, &agent_), "descriptors", only);
     if (!answer) return fail(answer.error());
     if (const auto& peer = agent_.peer(); peer.master.empty() && !reads_at_master_) {
       print_warning("muster app", fmt::format("replica '{}' reaches no master, so its applications may be out of date",
@@ -25,7 +25,7 @@ class http_connection final : public grid_connection {
     for (const auto& node : answer->at("seen_nodes").as_array()) seen_nodes_.emplace_back(node.as_string());
     std::vector<IceGrid::ApplicationInfo> infos;
     for (const auto& encoded : answer->at("applications").as_array()) {
-      auto info = descriptor::decode_application_info(bytes_from_base64(encoded.as_string()));
+      auto info = grid::catalog::descriptor::decode_application_info(bytes_from_base64(encoded.as_string()));
       if (!info) return fail(info.error());
       infos.push_back(*std::move(info));
     }
@@ -36,7 +36,7 @@ class http_connection final : public grid_connection {
 
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const override {
     return call_route("GET", {"templates"}).and_then([](const boost::json::value& answer) {
-      return descriptor::decode_application(bytes_from_base64(operate::field(answer, "descriptor")));
+      return grid::catalog::descriptor::decode_application(bytes_from_base64(operate::field(answer, "descriptor")));
     });
   }
 
@@ -48,12 +48,12 @@ class http_connection final : public grid_connection {
     return static_cast<int>(config::parse_integer(field_of(server, "pid")).value_or(0));
   }
 
-  [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line,
+  [[nodiscard]] result<void> send(const grid::catalog::change& change, const app_command_line& line,
                                   const std::string& rollout_id) const override {
     return send_by_route(change, line, rollout_id);
   }
 
-  [[nodiscard]] result<api::response> call(const api::request& asked) const override {
+  [[nodiscard]] result<grid::front_end::api::response> call(const grid::front_end::api::request& asked) const override {
     if (!reads_at_master_ || asked.method != "GET") return agent_.call(asked);
     const char separator = asked.target.contains('?') ? '&' : '?';
     return agent_.call({asked.method, asked.target + separator + "at=master"});
@@ -71,7 +71,7 @@ class http_connection final : public grid_connection {
 
 }  // namespace
 
-std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent, ice::admin_client::purpose purpose) {
+std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent, grid::ice::admin_client::purpose purpose) {
   return std::make_unique<http_connection>(agent, purpose);
 }
 

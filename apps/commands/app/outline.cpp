@@ -17,7 +17,7 @@ namespace json = boost::json;
 std::string value_text(const json::value& value) {
   if (!value.is_string()) return serialize_json(value);
   const std::string_view text = value.get_string();
-  if (text == descriptor::run_description) return "(managed by `muster run`)";
+  if (text == grid::catalog::descriptor::run_description) return "(managed by `muster run`)";
   const bool is_plain = !text.empty() && !text.starts_with(' ') && !text.ends_with(' ') && !has_control_character(text);
   return is_plain ? std::string{text} : serialize_json(value);
 }

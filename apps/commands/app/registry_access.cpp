@@ -24,16 +24,18 @@ void registry_access::disconnect() {
   login_.emplace(line_.properties, purpose_);
 }
 
-result<catalog::state> registry_access::copy_applications() {
-  return connect().and_then(&grid_connection::applications).and_then(transfer::build_catalog);
+result<grid::catalog::state> registry_access::copy_applications(const std::string& only) {
+  return connect()
+      .and_then([&](grid_connection* grid) { return grid->applications(only); })
+      .and_then(grid::catalog::transfer::build_catalog);
 }
 
-result<boost::json::value> registry_access::read_list(std::string_view name) {
-  return connect().and_then([&](const grid_connection* grid) { return grid->call_route("GET", {name}); });
+result<boost::json::value> registry_access::read_list(std::string_view name, const operate::pairs& selection) {
+  return connect().and_then([&](const grid_connection* grid) { return grid->call_route("GET", {name}, selection); });
 }
 
-descriptor::xml::options registry_access::reader_options() {
-  auto options = descriptor::xml::options_from(line_.targets_and_variables);
+grid::catalog::descriptor::xml::options registry_access::reader_options() {
+  auto options = grid::catalog::descriptor::xml::options_from(line_.targets_and_variables);
   options.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {
     has_read_templates_ = true;
     if (!line_.default_templates.empty()) return read_default_templates(line_.default_templates);

@@ -16,13 +16,13 @@ void report::add(boost::json::object result, std::string_view text) {
 
 void report::warn(std::string_view message) {
   print_warning(program_, message);
-  warnings_.emplace_back(api::to_json_text(message));
+  warnings_.emplace_back(grid::front_end::api::to_json_text(message));
 }
 
 void report::add_error(const error& cause) {
   print_error(program_, cause.message);
-  errors_.emplace_back(
-      boost::json::object{{"code", to_string(cause.code)}, {"message", api::to_json_text(cause.message)}});
+  errors_.emplace_back(boost::json::object{{"code", to_string(cause.code)},
+                                           {"message", grid::front_end::api::to_json_text(cause.message)}});
 }
 
 int report::finish() {

@@ -15,7 +15,7 @@ namespace muster::apps::app {
 /// With `--json`, it collects the results, and `finish` prints them as one object that repeats the errors and warnings.
 class report {
  public:
-  explicit report(const config::app_command_line& line) : program_{line.program}, writes_json_{line.writes_json} {}
+  explicit report(const app_command_line& line) : program_{line.program}, writes_json_{line.writes_json} {}
 
   /// Reports on one application: keeps `result` if `--json` was given, and prints `text` otherwise.
   void add(boost::json::object result, std::string_view text);

@@ -4,8 +4,8 @@
 
 namespace muster::apps::app {
 
-std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, const descriptor::xml::options& options,
-                                         report& out) {
+std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths,
+                                         const grid::catalog::descriptor::xml::options& options, report& out) {
   std::vector<valid_file> files;
   for (const std::string& path : paths) {
     auto loaded = read_application_file(path, options);
@@ -13,13 +13,14 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
       out.add_error(loaded.error());
       continue;
     }
-    auto expanded = descriptor::expand_application(loaded->descriptor);
+    auto expanded = grid::catalog::descriptor::expand_application(loaded->descriptor);
     for (const std::string& warning : loaded->warnings) out.warn(warning);
     for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
     if (!expanded.problems.empty()) {
       // Report each problem with the `file:line:column` of the element that has it, such as a server.
       // `parts_with_problems` returns one element per problem, in the same order.
-      for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
+      for (std::size_t index = 0;
+           const auto& part : grid::catalog::descriptor::parts_with_problems(loaded->descriptor)) {
         out.add_error({errc::invalid_argument, loaded->sources.with_position_of(part, expanded.problems.at(index++))});
       }
       continue;

@@ -1,5 +1,7 @@
 // `muster app history`, `rollouts` and `rollback`.
 
+#include <algorithm>
+
 #include <fmt/ranges.h>
 #include <boost/json/value_to.hpp>
 
@@ -18,13 +20,22 @@ namespace {
 namespace json = boost::json;
 using operate::field;
 
+std::string rollback_note(const json::value& version) {
+  if (field(version, "rollback_to").empty()) return {};
+  const auto targets = value_to<std::vector<std::uint64_t>>(version.at("rollback_to"));
+  return targets.empty() ? "rollback" : fmt::format("rollback to version {}", fmt::join(targets, " = "));
+}
+
 std::string history_text(const json::array& versions) {
   const bool has_commands = !versions.back().at("command").is_null();
   operate::table rows{{{"VERSION"}, {"DEPLOYED"}, {"BY"}}};
+  const bool has_rollbacks = !std::ranges::all_of(versions, &std::string::empty, rollback_note);
+  if (has_rollbacks) rows.back().push_back({"NOTE"});
   if (has_commands) rows.back().push_back({"COMMAND"});
   for (const auto& version : versions) {
     const auto number = field(version, "version") + (version.at("current").as_bool() ? " (current)" : "");
     rows.push_back({{number}, {field(version, "deployed")}, {printable(field(version, "deployed_by"))}});
+    if (has_rollbacks) rows.back().push_back({rollback_note(version)});
     if (!has_commands) continue;
     const auto& command = version.at("command");
     const auto words = command.is_null() ? std::vector<std::string>{} : value_to<std::vector<std::string>>(command);
@@ -51,7 +62,7 @@ std::string rollouts_text(const json::array& rollouts) {
 }
 
 /// Requests the rollback and waits for it, unless this is a dry run. Returns a summary of what it changes.
-result<json::value> request_rollback(const config::app_command_line& line, const grid_connection& grid) {
+result<json::value> request_rollback(const app_command_line& line, const grid_connection& grid) {
   operate::pairs parameters;
   if (!line.version.empty()) parameters.emplace_back("version", line.version);
   if (line.starts_first || line.stops_first) {
@@ -86,26 +97,29 @@ std::string rollback_text(const json::value& change, bool is_dry_run) {
 
 }  // namespace
 
-void show_history(const config::app_command_line& line, report& out) {
-  registry_access access{line, ice::admin_client::purpose::for_reading};
+void show_history(const app_command_line& line, report& out) {
+  registry_access access{line, grid::ice::admin_client::purpose::for_reading};
   const auto& name = line.name;
   const auto versions = access.connect().and_then(
       [&](const grid_connection* grid) { return grid->call_route("GET", {"applications", name, "versions"}); });
   if (!versions) return out.add_error(versions.error());
-  out.add({{"name", api::to_json_text(name)}, {"versions", *versions}}, history_text(versions->as_array()));
+  out.add({{"name", grid::front_end::api::to_json_text(name)}, {"versions", *versions}},
+          history_text(versions->as_array()));
 }
 
-void show_rollouts(const config::app_command_line& line, report& out) {
-  registry_access access{line, ice::admin_client::purpose::for_reading};
+void show_rollouts(const app_command_line& line, report& out) {
+  registry_access access{line, grid::ice::admin_client::purpose::for_reading};
   const auto rollouts = access.connect().and_then(
       [&](const grid_connection* grid) { return grid->call_route("GET", {"rollouts"}, {{"app", line.name}}); });
   if (!rollouts) return out.add_error(rollouts.error());
-  out.add({{"name", api::to_json_text(line.name)}, {"rollouts", *rollouts}}, rollouts_text(rollouts->as_array()));
+  out.add({{"name", grid::front_end::api::to_json_text(line.name)}, {"rollouts", *rollouts}},
+          rollouts_text(rollouts->as_array()));
 }
 
-void roll_back(const config::app_command_line& line, report& out) {
-  registry_access access{line, ice::admin_client::purpose::for_writing};
-  const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access)};
+void roll_back(const app_command_line& line, report& out) {
+  registry_access access{line, grid::ice::admin_client::purpose::for_writing};
+  const operate::unreachable_servers unreachable{std::bind_front(&registry_access::read_list, &access),
+                                                 {{"app", line.name}}};
   auto answer = access.connect().and_then([&](const grid_connection* grid) { return request_rollback(line, *grid); });
   if (!answer) return out.add_error(answer.error());
   auto& change = *answer;

@@ -15,13 +15,6 @@
 namespace muster::apps::app {
 namespace {
 
-boost::json::value rollout_in(const boost::json::array& applications, const std::string& name) {
-  for (const auto& application : applications) {
-    if (operate::field(application, "name") == name) return application.at("rollout");
-  }
-  return nullptr;
-}
-
 std::string progress_of(const boost::json::value& rollout) {
   using operate::field;
   if (rollout.is_null()) return "waiting for the servers ...";
@@ -45,9 +38,20 @@ boost::json::value unfinished_rollout(const grid_connection& grid, const std::st
 
 }  // namespace
 
+boost::json::value rollout_in(const boost::json::array& applications, const std::string& name) {
+  for (const auto& application : applications) {
+    if (operate::field(application, "name") == name) return application.at("rollout");
+  }
+  return nullptr;
+}
+
+result<boost::json::value> list_with_application(const grid_connection& grid, const std::string& name) {
+  return read_for_application(std::bind_front(&grid_connection::call, &grid), "applications", name);
+}
+
 result<void> with_progress(const grid_connection& grid, const std::string& name,
                            const std::function<result<void>()>& change) {
-  return with_progress([&] { return grid.call_route("GET", {"applications"}); }, name, change);
+  return with_progress([&] { return list_with_application(grid, name); }, name, change);
 }
 
 result<void> with_progress(const std::function<result<boost::json::value>()>& list, const std::string& name,
@@ -89,10 +93,10 @@ boost::json::object member_of_applications(const grid_connection& grid, std::str
   return out;
 }
 
-void continue_rollouts(const config::app_command_line& line, report& out) {
-  const bool undoes = line.verb == config::app_verb::undo;
+void continue_rollouts(const app_command_line& line, report& out) {
+  const bool undoes = line.verb == app_verb::undo;
   for (const auto& name : line.names) {
-    registry_access access{line, ice::admin_client::purpose::for_writing};
+    registry_access access{line, grid::ice::admin_client::purpose::for_writing};
     const auto connection = access.connect();
     if (!connection) return out.add_error(connection.error());
     const auto& grid = **connection;
@@ -108,7 +112,7 @@ void continue_rollouts(const config::app_command_line& line, report& out) {
                                        {line.program, name, operate::field(rollout, "id"), is_restart}};
     if (const auto done = undoes ? request() : follower.await(request); !done) return out.add_error(done.error());
     const char* outcome = undoes ? "restored" : "updated";
-    out.add({{"name", api::to_json_text(name)}, {"outcome", is_restart ? "unchanged" : outcome}},
+    out.add({{"name", grid::front_end::api::to_json_text(name)}, {"outcome", is_restart ? "unchanged" : outcome}},
             is_restart ? fmt::format("the restart of application '{}' is {}\n", name, undoes ? "stopped" : "complete")
                        : fmt::format("application '{}' {}\n", name, outcome));
   }

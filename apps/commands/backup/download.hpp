@@ -19,10 +19,10 @@ class download {
     place_ = {{"stale", may_be_stale ? "true" : "false"}};
     return source_.call("POST", {"backups", id_}, place_);
   }
-  [[nodiscard]] result<void> read(const registry::row_sink& take) const {
+  [[nodiscard]] result<void> read(const grid::registry::row_sink& take) const {
     const auto rows_of = [](const boost::json::value& part) { return bytes_from_base64(operate::field(part, "rows")); };
-    return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).transform(rows_of); },
-                                     take);
+    return grid::registry::read_row_stream(
+        [&] { return source_.call("GET", {"backups", id_}, place_).transform(rows_of); }, take);
   }
   /// Releases the snapshot. With `is_saved`, the replica logs an event. It also updates its last-backup metric, unless
   /// the snapshot was taken with `may_be_stale`.
@@ -32,7 +32,7 @@ class download {
 
  private:
   const operate::api_client& source_;
-  const std::string id_{os::hash_of_token(os::make_bearer_token())};
+  const std::string id_{grid::daemon::hash_of_token(grid::daemon::make_bearer_token())};
   operate::pairs place_;
 };
 

@@ -24,14 +24,14 @@
 namespace muster::apps::backup {
 namespace {
 
-using transfer::restore_step;
+using grid::catalog::transfer::restore_step;
 
 constexpr std::array step_kind_names{"application", "object", "external node"};
 constexpr std::array step_verbs{"add", "change", "remove", "skip"};
 
-result<catalog::state> read_saved_state(const std::string& folder) {
-  registry::database_content content;
-  if (const auto read = os::visit_database(folder, content); !read) return fail(read.error());
+result<grid::catalog::state> read_saved_state(const std::string& folder) {
+  grid::registry::database_content content;
+  if (const auto read = grid::replication::visit_database(folder, content); !read) return fail(read.error());
   if (!content.decoded_meta().history.has_database()) {
     return fail(
         errc::not_found,
@@ -41,22 +41,25 @@ result<catalog::state> read_saved_state(const std::string& folder) {
   return content.take_state();
 }
 
-result<catalog::state> read_current_state(const operate::api_client& master) {
+result<grid::catalog::state> read_current_state(const operate::api_client& master) {
   download data{master};
   if (const auto begun = data.begin(/*may_be_stale=*/false); !begun) return fail(begun.error());
-  catalog::loader rows;
-  const auto read = data.read(std::bind_front(&catalog::loader::add, &rows));
+  grid::catalog::loader rows;
+  const auto read = data.read(std::bind_front(&grid::catalog::loader::add, &rows));
   data.end(/*is_saved=*/false);
   return read.and_then([&] { return rows.finish(); });
 }
 
 /// Returns the servers that a step of the restore adds, or whose descriptor it changes.
-std::vector<descriptor::server_entry> servers_deployed_by(const restore_step& step, const catalog::state& current) {
+std::vector<grid::catalog::descriptor::server_entry> servers_deployed_by(const restore_step& step,
+                                                                         const grid::catalog::state& current) {
   const auto* first = step.changes.empty() ? nullptr : &step.changes.front();
-  const auto* added = std::get_if<catalog::add_application>(first);
-  const auto* changed = std::get_if<catalog::sync_application>(first);
+  const auto* added = std::get_if<grid::catalog::add_application>(first);
+  const auto* changed = std::get_if<grid::catalog::sync_application>(first);
   if (added == nullptr && changed == nullptr) return {};
-  auto servers = descriptor::expand_application(*(added != nullptr ? added->descriptor : changed->descriptor)).servers;
+  auto servers =
+      grid::catalog::descriptor::expand_application(*(added != nullptr ? added->descriptor : changed->descriptor))
+          .servers;
   std::erase_if(servers, [&](const auto& server) {
     const auto* now = current.find_server(server.id);
     return now != nullptr && now->entry == server;
@@ -64,7 +67,7 @@ std::vector<descriptor::server_entry> servers_deployed_by(const restore_step& st
   return servers;
 }
 
-std::vector<std::string> deployments_of(const restore_step& step, const catalog::state& current) {
+std::vector<std::string> deployments_of(const restore_step& step, const grid::catalog::state& current) {
   std::vector<std::string> out;
   for (const auto& server : servers_deployed_by(step, current)) out.push_back(server.id + " on " + server.node);
   return out;
@@ -72,17 +75,18 @@ std::vector<std::string> deployments_of(const restore_step& step, const catalog:
 
 /// Fails if this step of the restore cannot be a rolling update, and would therefore stop running servers all at once.
 /// Only a rolling update protects the last instance of a service.
-result<void> check_rolls_running_servers(const restore_step& step, const catalog::state& current,
+result<void> check_rolls_running_servers(const restore_step& step, const grid::catalog::state& current,
                                          const operate::api_client& master) {
-  const auto* sync = step.changes.empty() ? nullptr : std::get_if<catalog::sync_application>(&step.changes.front());
+  const auto* sync =
+      step.changes.empty() ? nullptr : std::get_if<grid::catalog::sync_application>(&step.changes.front());
   if (sync == nullptr) return {};
   const auto& before = *current.find_application(step.subject)->owned;
-  const auto after = descriptor::expand_application(*sync->descriptor);
-  const auto can_roll = catalog::check_can_roll(before, after);
+  const auto after = grid::catalog::descriptor::expand_application(*sync->descriptor);
+  const auto can_roll = grid::catalog::check_can_roll(before, after);
   if (can_roll) return {};
   const auto servers = master.call("GET", {"servers"}, {{"app", step.subject}});
   if (!servers) return fail(servers.error());
-  const auto difference = descriptor::difference_of(before, after);
+  const auto difference = grid::catalog::descriptor::difference_of(before, after);
   for (const auto& server : servers->as_array()) {
     const auto id = operate::field(server, "id");
     const bool stops = !std::ranges::contains(difference.untouched, id) || operate::field(server, "outdated") == "true";
@@ -95,7 +99,7 @@ result<void> check_rolls_running_servers(const restore_step& step, const catalog
 
 /// Fails if the restore would remove entries without `--force`, or could cause an outage without `--allow-down`. Moving
 /// a server to a dead node needs `--allow-down`, because the server would stop on its present node and start nowhere.
-result<void> check_consent(std::span<const restore_step> steps, const catalog::state& current,
+result<void> check_consent(std::span<const restore_step> steps, const grid::catalog::state& current,
                            const operate::command_line& line, const operate::api_client& master) {
   if (!option_of(line, "force") && std::ranges::any_of(steps, &restore_step::removes)) {
     return fail(errc::conflict,
@@ -119,7 +123,7 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
               fmt::join(absent, "', '"));
 }
 
-void print_steps(std::span<const restore_step> steps, const catalog::state& current) {
+void print_steps(std::span<const restore_step> steps, const grid::catalog::state& current) {
   // The most entries to print for each action and kind of entry. Applications are always listed in full.
   constexpr std::size_t lines_max = 20;
   std::map<std::pair<std::string_view, std::string_view>, std::size_t> counts;
@@ -139,14 +143,14 @@ void print_steps(std::span<const restore_step> steps, const catalog::state& curr
   }
 }
 
-boost::json::object steps_json(std::span<const restore_step> steps, const catalog::state& current) {
+boost::json::object steps_json(std::span<const restore_step> steps, const grid::catalog::state& current) {
   boost::json::array out;
   for (const auto& step : steps) {
     out.emplace_back(boost::json::object{{"action", step_verbs.at(static_cast<std::size_t>(step.verb))},
                                          {"kind", step_kind_names.at(static_cast<std::size_t>(step.subject_kind))},
-                                         {"name", api::to_json_text(step.subject)},
-                                         {"deploys", api::texts_json(deployments_of(step, current))},
-                                         {"removes", api::texts_json(step.removed_parts)}});
+                                         {"name", grid::front_end::api::to_json_text(step.subject)},
+                                         {"deploys", grid::front_end::api::texts_json(deployments_of(step, current))},
+                                         {"removes", grid::front_end::api::texts_json(step.removed_parts)}});
   }
   return {{"differences", std::move(out)}};
 }
@@ -154,7 +158,8 @@ boost::json::object steps_json(std::span<const restore_step> steps, const catalo
 /// Returns the problems of the backup's servers that cannot run now. Without this check, a repeated restore would
 /// report success: the descriptor of a failed server is already stored, so the restore finds nothing to change or wait
 /// for.
-result<std::vector<std::string>> failures_of_servers(const catalog::state& saved, const operate::command_line& line,
+result<std::vector<std::string>> failures_of_servers(const grid::catalog::state& saved,
+                                                     const operate::command_line& line,
                                                      const operate::api_client& master) {
   using operate::field;
   const auto problems = master.call("GET", {"problems"}, {{"at", "master"}});
@@ -188,7 +193,8 @@ extern "C" void report_interrupted_restore(int signal) {
 result<int> restore(const operate::command_line& line, const operate::api_client& registry) {
   const auto saved = read_saved_state(line.name);
   const auto current = saved ? read_current_state(registry) : fail(saved.error());
-  const auto steps = current ? transfer::plan_restore(*current, *saved, option_of(line, "app")) : fail(current.error());
+  const auto steps =
+      current ? grid::catalog::transfer::plan_restore(*current, *saved, option_of(line, "app")) : fail(current.error());
   if (!steps) return fail(steps.error().code, "{}; nothing has changed", steps.error().message);
   for (const int signal : {SIGINT, SIGTERM}) (void)std::signal(signal, report_interrupted_restore);
   line.writes_json ? print_result(/*writes_json=*/true, steps_json(*steps, *current), /*text=*/{})
@@ -204,7 +210,8 @@ result<int> restore(const operate::command_line& line, const operate::api_client
   } else if (!consent) {
     return fail(errc::conflict, "{}; nothing has changed", consent.error().message);
   } else {
-    const operate::unreachable_servers unreachable{[&](std::string_view list) { return registry.call("GET", {list}); }};
+    const operate::unreachable_servers unreachable{
+        [&](auto list, const auto& selection) { return registry.call("GET", {list}, selection); }};
     const auto failures = carry_out(*steps, *current, registry, option_of(line, "allow-down").has_value());
     for (const auto& warning : unreachable.removal_warnings()) print_warning(line.program, warning);
     for (const auto& failure : failures) print_error(line.program, printable(failure.message));

@@ -14,18 +14,18 @@
 namespace muster::apps::backup {
 namespace {
 
-using transfer::restore_step;
+using grid::catalog::transfer::restore_step;
 
 /// Gathers small changes, so that they share a request and a commit.
 class change_batch {
  public:
   explicit change_batch(const operate::api_client& master) : master_{master} {}
 
-  [[nodiscard]] result<void> add(std::span<const catalog::change> changes) {
+  [[nodiscard]] result<void> add(std::span<const grid::catalog::change> changes) {
     constexpr std::size_t bytes_max = std::size_t{128} << 10U;
     for (const auto& change : changes) {
-      body_.blob(catalog::encode(change));
-      if (++count_ < api::batch_changes_max && body_.written_bytes() < bytes_max) continue;
+      body_.blob(grid::catalog::encode(change));
+      if (++count_ < grid::front_end::api::batch_changes_max && body_.written_bytes() < bytes_max) continue;
       if (auto sent = send(); !sent) return sent;
     }
     return {};
@@ -43,19 +43,19 @@ class change_batch {
   std::size_t count_{0};
 };
 
-bool rolls_servers(const restore_step& step, const catalog::application* before) {
-  const auto* sync = std::get_if<catalog::sync_application>(&step.changes.front());
+bool rolls_servers(const restore_step& step, const grid::catalog::application* before) {
+  const auto* sync = std::get_if<grid::catalog::sync_application>(&step.changes.front());
   if (sync == nullptr) return false;
   if (before->rollout) return true;
-  const auto after = descriptor::expand_application(*sync->descriptor);
-  const auto difference = descriptor::difference_of(*before->owned, after);
+  const auto after = grid::catalog::descriptor::expand_application(*sync->descriptor);
+  const auto difference = grid::catalog::descriptor::difference_of(*before->owned, after);
   const bool changes_servers = !difference.removed.empty() || !difference.added.empty() ||
                                !difference.restarted.empty() || !difference.changed.empty();
-  return changes_servers && catalog::check_can_roll(*before->owned, after);
+  return changes_servers && grid::catalog::check_can_roll(*before->owned, after);
 }
 
 /// Adds or updates one application at the master, and waits for its servers. `before` is null for a new application.
-result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
+result<boost::json::value> send_application(const restore_step& step, const grid::catalog::application* before,
                                             const operate::api_client& master, bool allows_down) {
   operate::pairs parameters;
   // Also allow nodes to be down if the update rolls no server. Then it either changes no server, or it cannot roll and
@@ -65,21 +65,22 @@ result<boost::json::value> send_application(const restore_step& step, const cata
   // still run them if the registry has lost the application.
   if (before == nullptr) parameters.emplace_back("rolling", "true");
   const auto& change = step.changes.front();
-  if (const auto* sync = std::get_if<catalog::sync_application>(&change)) {
+  if (const auto* sync = std::get_if<grid::catalog::sync_application>(&change)) {
     if (before->rollout) return master.call("POST", {"applications", step.subject, "resume"}, parameters);
-    const auto strategy = catalog::strategy_of(*before);
+    const auto strategy = grid::catalog::strategy_of(*before);
     parameters.emplace_back("stable", to_duration_text(strategy.stable_time));
-    if (catalog::check_can_roll(*before->owned, descriptor::expand_application(*sync->descriptor))) {
+    if (grid::catalog::check_can_roll(*before->owned,
+                                      grid::catalog::descriptor::expand_application(*sync->descriptor))) {
       parameters.insert(parameters.end(), {{"rolling", "true"}, {"delay", to_duration_text(strategy.delay)}});
     } else {
       parameters.emplace_back("restart", "true");
     }
   }
-  parameters.insert(parameters.end(), {{"wait", "true"}, {"if-tag", registry::tag_of(before)}});
-  return master.call("POST", {"changes"}, parameters, bytes_to_base64(catalog::encode(change)));
+  parameters.insert(parameters.end(), {{"wait", "true"}, {"if-tag", grid::registry::tag_of(before)}});
+  return master.call("POST", {"changes"}, parameters, bytes_to_base64(grid::catalog::encode(change)));
 }
 
-result<void> restore_application(const restore_step& step, const catalog::state& planned_from,
+result<void> restore_application(const restore_step& step, const grid::catalog::state& planned_from,
                                  const operate::api_client& master, bool allows_down) {
   const auto outcome = send_application(step, planned_from.find_application(step.subject), master, allows_down);
   return outcome ? result<void>{}
@@ -88,7 +89,7 @@ result<void> restore_application(const restore_step& step, const catalog::state&
 
 }  // namespace
 
-std::vector<error> carry_out(std::span<const restore_step> steps, const catalog::state& planned_from,
+std::vector<error> carry_out(std::span<const restore_step> steps, const grid::catalog::state& planned_from,
                              const operate::api_client& master, bool allows_down) {
   std::vector<error> failures;
   const auto succeeds = [&](const result<void>& outcome) {

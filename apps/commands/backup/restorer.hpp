@@ -12,8 +12,8 @@ namespace muster::apps::backup {
 /// grid's state when the steps were planned. If the master rejects an application, the others are still restored, but
 /// all later removals are skipped. Any other failure, such as a lost connection or a rejected batch of small changes,
 /// ends the restore.
-[[nodiscard]] std::vector<error> carry_out(std::span<const transfer::restore_step> steps,
-                                           const catalog::state& planned_from, const operate::api_client& master,
+[[nodiscard]] std::vector<error> carry_out(std::span<const grid::catalog::transfer::restore_step> steps,
+                                           const grid::catalog::state& planned_from, const operate::api_client& master,
                                            bool allows_down);
 
 }  // namespace muster::apps::backup

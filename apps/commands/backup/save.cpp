@@ -23,10 +23,10 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
                 "replica '{}' anyway",
                 of_master.error().message, replica);
   }
-  const os::backup_heading heading{bytes_from_base64(field(*about, "meta")), field(*about, "instance"),
-                                   bytes_from_base64(field(*about, "revocations")),
-                                   about->at("bytes_max").to_number<std::uint64_t>()};
-  const auto size = os::write_backup(line.name, heading, std::bind_front(&download::read, &data));
+  const grid::replication::backup_heading heading{bytes_from_base64(field(*about, "meta")), field(*about, "instance"),
+                                                  bytes_from_base64(field(*about, "revocations")),
+                                                  about->at("bytes_max").to_number<std::uint64_t>()};
+  const auto size = grid::replication::write_backup(line.name, heading, std::bind_front(&download::read, &data));
   data.end(/*is_saved=*/size.has_value());
   if (!size) return fail(size.error());
   if (!of_master) {
@@ -40,7 +40,7 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
             replica)));
   }
   print_result(line.writes_json,
-               {{"folder", api::to_json_text(line.name)},
+               {{"folder", grid::front_end::api::to_json_text(line.name)},
                 {"bytes", *size},
                 {"replica", replica},
                 {"last_change", about->at("last_change")},

@@ -9,7 +9,7 @@
 #include "apps/tree/prose.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 /// Maps a placeholder in the help text, such as APP, to the kind of names that completion offers for it.
@@ -183,4 +183,4 @@ std::vector<std::string> replacements(const complete_word& plan, std::vector<std
   return {matches.begin(), matches.end()};
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -37,4 +37,4 @@ struct complete_word {
 /// what was typed.
 [[nodiscard]] std::vector<std::string> replacements(const complete_word& plan, std::vector<std::string> names);
 
-}  // namespace muster::config
+}  // namespace muster::apps

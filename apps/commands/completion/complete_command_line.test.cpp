@@ -5,7 +5,7 @@
 
 #include "apps/tool_command_line.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using ::testing::Contains;
@@ -95,4 +95,4 @@ TEST(completion, survives_any_unfinished_line) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

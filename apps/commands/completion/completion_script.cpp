@@ -2,7 +2,7 @@
 
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 // The completion scripts contain no list of commands. They run `muster __complete`, with a timeout because it may query
@@ -68,4 +68,4 @@ result<std::string> completion_script(std::span<const std::string> arguments) {
   });
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

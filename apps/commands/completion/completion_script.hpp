@@ -6,7 +6,7 @@
 #include "apps/common/show_text.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -16,4 +16,4 @@ class verb_parser;
 /// Declares `muster completion` and its verbs. Parsing a verb puts its script into `script`.
 void declare_completion(verb_parser& completion, show_text& script);
 
-}  // namespace muster::config
+}  // namespace muster::apps

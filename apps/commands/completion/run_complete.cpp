@@ -9,8 +9,6 @@
 namespace muster::apps {
 namespace {
 
-using config::completion_kind;
-
 /// Fetches names from the grid for shell completion. A failed call is ignored, because completion cannot show an error.
 class live_names {
  public:
@@ -86,7 +84,7 @@ class live_names {
 
 }  // namespace
 
-int run(const config::complete_word& command) {
+int run(const complete_word& command) {
   const auto offers = [&](completion_kind kind) { return std::ranges::count(command.kinds, kind) != 0; };
   if (offers(completion_kind::file) || offers(completion_kind::folder)) {
     fmt::print("{}\n", offers(completion_kind::file) ? "files" : "folders");
@@ -99,7 +97,7 @@ int run(const config::complete_word& command) {
     names = grid.names();
   }
   fmt::print("words\n");
-  for (const auto& word : config::replacements(command, std::move(names))) fmt::print("{}\n", word);
+  for (const auto& word : replacements(command, std::move(names))) fmt::print("{}\n", word);
   return 0;
 }
 

@@ -3,7 +3,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr const char* database_operand = "The directory of the database, as in IceGrid.Registry.LMDB.Path.";
@@ -149,4 +149,4 @@ result<db_command> parse_db(std::span<const std::string> arguments) {
   return parse_verb("muster db", declare_db, arguments);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

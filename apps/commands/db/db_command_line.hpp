@@ -10,7 +10,7 @@
 #include "apps/common/show_text.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -68,4 +68,4 @@ using db_command = std::variant<show_text, backup_database, restore_database, ex
 /// Declares `muster db` and its verbs. Parsing a verb sets `parsed`.
 void declare_db(verb_parser& db, db_command& parsed);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -26,7 +26,7 @@ int fail_db_command(std::string_view verb, const error& cause) {
   return 1;
 }
 
-os::damage_report warn_of_damage(std::string_view verb) {
+grid::replication::damage_report warn_of_damage(std::string_view verb) {
   return [verb](const error& damage) {
     print_warning(fmt::format("muster db {}", verb),
                   damage.message + "; the copy omits the corrupt part, but still has all of the grid's data");
@@ -36,23 +36,23 @@ os::damage_report warn_of_damage(std::string_view verb) {
 /// Returns the names of the tokens in a database. No replica may be using the database.
 std::vector<std::string> token_names_in(const std::string& database) {
   std::vector<std::string> names;
-  auto reader = os::database_reader::open(database);
+  auto reader = grid::replication::database_reader::open(database);
   if (!reader) return names;
   (void)reader->read_rows([&](std::uint8_t table, std::uint64_t, byte_view value) {
-    if (catalog::table{table} != catalog::table::tokens) return result<void>{};
-    return catalog::decode_token(value).transform([&](const auto& token) { names.push_back(token.name); });
+    if (grid::catalog::table{table} != grid::catalog::table::tokens) return result<void>{};
+    return grid::catalog::decode_token(value).transform([&](const auto& token) { names.push_back(token.name); });
   });
   return names;
 }
 
 result<void> open_and_mark_for_new_term(const std::string& database) {
-  const auto directory = os::data_directory::acquire(database);
+  const auto directory = grid::replication::data_directory::acquire(database);
   if (!directory) return fail(directory.error());
-  const auto store = os::lmdb_store::open(*directory, {});
-  return store ? os::mark_for_new_term(**store) : fail(store.error());
+  const auto store = grid::replication::lmdb_store::open(*directory, {});
+  return store ? grid::replication::mark_for_new_term(**store) : fail(store.error());
 }
 
-std::string statistics_text(const os::database_report& report) {
+std::string statistics_text(const grid::replication::database_report& report) {
   auto out = fmt::format("format      {}\ncommits     {}\nfile        {} bytes\nmap         {} bytes\n", report.format,
                          report.commits, report.file_bytes, report.map_bytes);
   out += fmt::format("pages       {} used, {} free, {} lost, of {} bytes\n", report.pages_used, report.pages_free,
@@ -62,17 +62,17 @@ std::string statistics_text(const os::database_report& report) {
   for (const auto& table : report.tables) {
     out += fmt::format("{:<11} {} records, {} pages\n", table.name, table.records, table.pages);
   }
-  const auto meta = replication::decode_meta(report.state);
+  const auto meta = grid::replication::decode_meta(report.state);
   if (!meta) return out;
   const auto& history = meta->history;
   out += fmt::format("database    {}\nterm        {}\nlast change {}\nknown to be acknowledged up to {}\n",
                      history.database, history.terms.current(), history.last, history.acknowledged);
-  if (meta->last_role) out += fmt::format("last role   {}\n", replication::to_string(*meta->last_role));
+  if (meta->last_role) out += fmt::format("last role   {}\n", grid::replication::to_string(*meta->last_role));
   return out;
 }
 
 /// Returns the database's statistics as JSON. A field is null if the database has no value for it yet.
-boost::json::object statistics_json(const os::database_report& report) {
+boost::json::object statistics_json(const grid::replication::database_report& report) {
   boost::json::object out{{"format", report.format},         {"commits", report.commits},
                           {"file_bytes", report.file_bytes}, {"map_bytes", report.map_bytes},
                           {"page_bytes", report.page_bytes}, {"pages_used", report.pages_used},
@@ -86,46 +86,48 @@ boost::json::object statistics_json(const os::database_report& report) {
   for (const auto& table : report.tables) {
     tables[table.name] = boost::json::object{{"records", table.records}, {"pages", table.pages}};
   }
-  const auto meta = replication::decode_meta(report.state);
+  const auto meta = grid::replication::decode_meta(report.state);
   if (!meta) return out;
   const auto& history = meta->history;
   out["database"] = fmt::format("{}", history.database);
   out["term"] = history.terms.current().number;
   out["last_change"] = history.last.value();
   out["acknowledged"] = history.acknowledged.value();
-  if (meta->last_role) out["last_role"] = replication::to_string(*meta->last_role);
+  if (meta->last_role) out["last_role"] = grid::replication::to_string(*meta->last_role);
   return out;
 }
 
 }  // namespace
 
-int run(const config::backup_database& command) {
+int run(const backup_database& command) {
   // `become_reader` prepares this process to read a database that a running replica may be using.
-  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
-  const auto size = os::backup_database(command.database, command.folder, warn_of_damage("backup"));
+  if (const auto ready = grid::replication::become_reader(command.database); !ready) {
+    return fail_db_command("backup", ready.error());
+  }
+  const auto size = grid::replication::backup_database(command.database, command.folder, warn_of_damage("backup"));
   if (!size) return fail_db_command("backup", size.error());
-  const bool is_stale = os::is_marked_stale(command.database);
+  const bool is_stale = grid::replication::is_marked_stale(command.database);
   if (is_stale) {
     print_warning("muster db backup",
                   "this replica is outdated or follows no master, so the backup may lack changes; `muster backup save` "
                   "fetches the master's data");
   } else {
-    os::mark_backed_up(command.database);
+    grid::replication::mark_backed_up(command.database);
   }
   print_result(command.writes_json,
-               {{"folder", api::to_json_text(command.folder)}, {"bytes", *size}, {"stale", is_stale}},
+               {{"folder", grid::front_end::api::to_json_text(command.folder)}, {"bytes", *size}, {"stale", is_stale}},
                fmt::format("{} bytes in {}\n", *size, command.folder));
   return 0;
 }
 
-int run(const config::restore_database& command) {
-  const auto owner = os::owner_for(command.database);
-  const auto size = os::restore_database(command.folder, command.database, warn_of_damage("restore"));
+int run(const restore_database& command) {
+  const auto owner = grid::replication::owner_for(command.database);
+  const auto size = grid::replication::restore_database(command.folder, command.database, warn_of_damage("restore"));
   if (!size) return fail_db_command("restore", size.error());
   if (const auto marked = open_and_mark_for_new_term(command.database); !marked) {
     return fail_db_command("restore", marked.error());
   }
-  os::set_owner(owner, command.database);
+  grid::replication::set_owner(owner, command.database);
   const auto tokens = token_names_in(command.database);
   auto text =
       fmt::format("{} bytes in {}; the database is restored, and a master that starts with it begins a new term\n",
@@ -136,24 +138,30 @@ int run(const config::restore_database& command) {
                 fmt::join(tokens, ", "))) +
             '\n';
   }
-  print_result(
-      command.writes_json,
-      {{"database", api::to_json_text(command.database)}, {"bytes", *size}, {"tokens", api::texts_json(tokens)}}, text);
+  print_result(command.writes_json,
+               {{"database", grid::front_end::api::to_json_text(command.database)},
+                {"bytes", *size},
+                {"tokens", grid::front_end::api::texts_json(tokens)}},
+               text);
   return 0;
 }
 
-int run(const config::show_database& command) {
-  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("stat", ready.error());
-  const auto report = os::measure_database(command.database);
+int run(const show_database& command) {
+  if (const auto ready = grid::replication::become_reader(command.database); !ready) {
+    return fail_db_command("stat", ready.error());
+  }
+  const auto report = grid::replication::measure_database(command.database);
   if (!report) return fail_db_command("stat", report.error());
   print_result(command.writes_json, statistics_json(*report), statistics_text(*report));
   return 0;
 }
 
-int run(const config::check_database& command) {
-  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("check", ready.error());
-  registry::database_content visitor;
-  const auto report = os::check_database(command.database, visitor);
+int run(const check_database& command) {
+  if (const auto ready = grid::replication::become_reader(command.database); !ready) {
+    return fail_db_command("check", ready.error());
+  }
+  grid::registry::database_content visitor;
+  const auto report = grid::replication::check_database(command.database, visitor);
   if (!report) return fail_db_command("check", report.error());
   std::uint64_t records = 0;
   for (const auto& table : report->tables) records += table.records;

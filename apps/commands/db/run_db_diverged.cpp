@@ -32,11 +32,12 @@ int fail_diverged(const error& cause) {
 }
 
 /// Reapplies the changes, through the agent if possible and otherwise over Ice. Returns how many succeeded.
-result<std::size_t> apply_again(const grid_address& grid, std::span<const catalog::change> changes,
+result<std::size_t> apply_again(const grid_address& grid, std::span<const grid::catalog::change> changes,
                                 const std::function<void(std::size_t, const result<std::string>&)>& report) {
   const auto* agent = grid.agent_for_changes();
   if (agent == nullptr) {
-    return grid.for_ice().and_then([&](const auto& properties) { return ice::reapply(changes, properties, report); });
+    return grid.for_ice().and_then(
+        [&](const auto& properties) { return grid::ice::reapply(changes, properties, report); });
   }
   grid.warn_of_options_for_ice();
   std::size_t applied_count = 0;
@@ -53,10 +54,10 @@ class diverged_report {
  public:
   explicit diverged_report(bool writes_json) : writes_json_{writes_json} {}
 
-  void add_change(replication::serial number, const std::string& description) {
+  void add_change(grid::lineage::serial number, const std::string& description) {
     numbers_.push_back(number);
     changes_.emplace_back(boost::json::object{{"number", number.value()},
-                                              {"change", api::to_json_text(description)},
+                                              {"change", grid::front_end::api::to_json_text(description)},
                                               {"applied", false},
                                               {"replaced", nullptr},
                                               {"error", nullptr}});
@@ -69,10 +70,10 @@ class diverged_report {
     std::string text = "done";
     if (!old_proxy) {
       text = old_proxy.error().message;
-      change["error"] = api::to_json_text(text);
+      change["error"] = grid::front_end::api::to_json_text(text);
     } else if (!old_proxy->empty()) {
       text += ", in place of " + *old_proxy;
-      change["replaced"] = api::to_json_text(*old_proxy);
+      change["replaced"] = grid::front_end::api::to_json_text(*old_proxy);
     }
     add_line(fmt::format("{:>8}  {}", numbers_.at(index), text));
   }
@@ -83,9 +84,9 @@ class diverged_report {
     if (!writes_json_) fmt::print("{}\n", printable(line));
   }
 
-  void finish(const replication::diverged_tail& tail) const {
+  void finish(const grid::replication::diverged_tail& tail) const {
     print_result(writes_json_,
-                 {{"replica", api::to_json_text(tail.replica)},
+                 {{"replica", grid::front_end::api::to_json_text(tail.replica)},
                   {"master_term", tail.master_term.number},
                   {"total", tail.entries.size()},
                   {"changes", changes_}},
@@ -94,26 +95,26 @@ class diverged_report {
 
  private:
   bool writes_json_;
-  std::vector<replication::serial> numbers_;
+  std::vector<grid::lineage::serial> numbers_;
   boost::json::array changes_;
 };
 
-bool replaces_descriptor(const catalog::change& change) {
-  return std::holds_alternative<catalog::sync_application>(change) ||
-         std::holds_alternative<catalog::update_application>(change);
+bool replaces_descriptor(const grid::catalog::change& change) {
+  return std::holds_alternative<grid::catalog::sync_application>(change) ||
+         std::holds_alternative<grid::catalog::update_application>(change);
 }
 
 /// Rejects a saved change that would delete a server's data, by trying it on a copy of the master's applications. A
 /// saved descriptor lacks the servers that the new master has added, and nodes erase the data of removed servers.
 class erasure_check {
  public:
-  explicit erasure_check(catalog::state deployed) : deployed_{std::move(deployed)} {}
+  explicit erasure_check(grid::catalog::state deployed) : deployed_{std::move(deployed)} {}
 
-  [[nodiscard]] result<void> admit(const catalog::change& change) {
+  [[nodiscard]] result<void> admit(const grid::catalog::change& change) {
     auto next = rehearsed_;
-    std::vector<catalog::row> unused_rows;
+    std::vector<grid::catalog::row> unused_rows;
     // Let a change that fails on the local copy pass, so that the master accepts or rejects it.
-    if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};
+    if (!grid::catalog::apply(next, change, ++last_serial_, unused_rows)) return {};
     if (const auto erased = replaces_descriptor(change) ? find_erased(next) : names{}; !erased.empty()) {
       return fail(
           errc::conflict,
@@ -128,49 +129,49 @@ class erasure_check {
  private:
   using names = std::vector<std::string>;
 
-  [[nodiscard]] names find_erased(const catalog::state& next) const {
+  [[nodiscard]] names find_erased(const grid::catalog::state& next) const {
     names out;
     for (const auto& server : deployed_.servers()) {
-      const auto is_elsewhere = [&](const catalog::state& state) {
+      const auto is_elsewhere = [&](const grid::catalog::state& state) {
         const auto* found = state.find_server(server.entry.id);
         return found != nullptr && found->entry.node != server.entry.node;
       };
       if (is_elsewhere(next) && !is_elsewhere(rehearsed_)) out.push_back(server.entry.id);
-      for (const auto& removed : deployment::removals_of(server.entry, next)) {
-        if (!deployment::is_deployed(removed, rehearsed_)) continue;
+      for (const auto& removed : grid::deployment::removals_of(server.entry, next)) {
+        if (!grid::deployment::is_deployed(removed, rehearsed_)) continue;
         out.push_back(server.entry.id + (removed.service.empty() ? "" : "/" + removed.service));
       }
     }
     return out;
   }
 
-  const catalog::state deployed_;
-  catalog::state rehearsed_{deployed_};
+  const grid::catalog::state deployed_;
+  grid::catalog::state rehearsed_{deployed_};
   std::uint64_t last_serial_{deployed_.applications().size()};
 };
 
 /// Fetches the master's applications, to check that no reapplied change deletes a server's data. Returns an empty
 /// catalog if that check is not needed.
-result<catalog::state> applications_to_protect(const config::show_diverged_tail& command,
-                                               std::span<const catalog::change> changes) {
-  if (command.is_forced || std::ranges::none_of(changes, replaces_descriptor)) return catalog::state{};
-  config::app_command_line line;
+result<grid::catalog::state> applications_to_protect(const show_diverged_tail& command,
+                                                     std::span<const grid::catalog::change> changes) {
+  if (command.is_forced || std::ranges::none_of(changes, replaces_descriptor)) return grid::catalog::state{};
+  app_command_line line;
   line.properties = command.properties;
-  return app::registry_access{line, ice::admin_client::purpose::for_writing}.copy_applications();
+  return app::registry_access{line, grid::ice::admin_client::purpose::for_writing}.copy_applications();
 }
 
 /// Runs `muster db diverged --apply`, and returns the exit status. `total` is the number of changes in the whole file.
-int apply_diverged(const config::show_diverged_tail& command, std::span<const catalog::change> changes,
-                   std::size_t total, diverged_report& report) {
+int apply_diverged(const show_diverged_tail& command, std::span<const grid::catalog::change> changes, std::size_t total,
+                   diverged_report& report) {
   const auto grid = find_grid(diverged_program, command.properties);
   if (!grid) return fail_diverged(grid.error());
-  auto applied = os::read_applied(command.file);
+  auto applied = grid::replication::read_applied(command.file);
   if (!applied) return fail_diverged(applied.error());
   const auto deployed = applications_to_protect(command, changes);
   if (!deployed) return fail_diverged(deployed.error());
 
   erasure_check erasures{*deployed};
-  std::vector<catalog::change> to_send;
+  std::vector<grid::catalog::change> to_send;
   std::vector<std::size_t> indexes;  // for each entry of `to_send`, its index in `changes`
   std::size_t skipped = 0;
   for (std::size_t index = 0; index < changes.size(); ++index) {
@@ -190,7 +191,7 @@ int apply_diverged(const config::show_diverged_tail& command, std::span<const ca
   });
   if (!sent) return fail_diverged(sent.error());
   report.add_line(fmt::format("{} of {} changes applied", skipped + *sent, changes.size()));
-  if (const auto noted = os::note_applied(command.file, *applied, total); !noted) {
+  if (const auto noted = grid::replication::note_applied(command.file, *applied, total); !noted) {
     print_warning(
         diverged_program,
         noted.error().message +
@@ -199,8 +200,8 @@ int apply_diverged(const config::show_diverged_tail& command, std::span<const ca
   return skipped + *sent == changes.size() ? 0 : 1;
 }
 
-int discard_diverged(const config::show_diverged_tail& command) {
-  const auto was_undecided = os::mark_decided(command.file);
+int discard_diverged(const show_diverged_tail& command) {
+  const auto was_undecided = grid::replication::mark_decided(command.file);
   if (!was_undecided) return fail_diverged(was_undecided.error());
   if (!*was_undecided) {
     return fail_diverged(
@@ -215,21 +216,21 @@ int discard_diverged(const config::show_diverged_tail& command) {
 
 }  // namespace
 
-int run(const config::show_diverged_tail& command) {
+int run(const show_diverged_tail& command) {
   if (!command.should_apply) warn_of_unused_except(command.properties, {}, "without --apply");
   if (command.should_discard) return discard_diverged(command);  // works even if the file is corrupt
   const auto content = os::read_file(command.file, tail_bytes_max);
   if (!content) return fail_diverged(content.error());
-  const auto tail = replication::decode_tail(*content);
+  const auto tail = grid::replication::decode_tail(*content);
   if (!tail) return fail_diverged(tail.error());
 
-  std::vector<catalog::change> changes;
+  std::vector<grid::catalog::change> changes;
   diverged_report report{command.writes_json};
   for (const auto& entry : tail->entries) {
     if (!command.only.empty() && !std::ranges::contains(command.only, entry.number.value())) continue;
-    auto change = catalog::decode(entry.change.view());
+    auto change = grid::catalog::decode(entry.change.view());
     if (!change) return fail_diverged(change.error());
-    report.add_change(entry.number, catalog::describe(*change));
+    report.add_change(entry.number, grid::catalog::describe(*change));
     changes.push_back(*std::move(change));
   }
   if (changes.empty() && !command.only.empty() && !tail->entries.empty()) {

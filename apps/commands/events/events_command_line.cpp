@@ -9,7 +9,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 /// Whether the text is a date, optionally with a time of day to the minute, second or millisecond.
@@ -21,7 +21,7 @@ bool is_utc_time(std::string_view text) {
   };
   if (!std::equal(text.begin(), text.end(), pattern.begin(), matches)) return false;
   const auto number_at = [&](std::size_t offset, std::size_t digits = 2) {
-    return offset < text.size() ? static_cast<int>(parse_integer(text.substr(offset, digits)).value_or(0)) : 0;
+    return offset < text.size() ? static_cast<int>(config::parse_integer(text.substr(offset, digits)).value_or(0)) : 0;
   };
   const auto date = std::chrono::year{number_at(0, /*digits=*/4)} / number_at(5) / number_at(8);
   return date.ok() && number_at(11) < 24 && number_at(14) < 60 && number_at(17) < 60;
@@ -34,7 +34,7 @@ result<void> read_since(std::string_view text, events_command_line& line) {
   }
   // A plain number is refused. As a duration it would mean milliseconds, but the user probably means the serial number
   // of a change, or a year.
-  if (!parse_integer(text)) line.since_age = parse_duration(text);
+  if (!config::parse_integer(text)) line.since_age = parse_duration(text);
   if (line.since_age) return {};
   return fail(errc::invalid_argument,
               "--since '{}': expected a duration such as 2h, or a time in UTC such as 2026-01-31 or 2026-01-31T14:30",
@@ -80,4 +80,4 @@ result<events_command_line> parse_events_command_line(std::span<const std::strin
   return parse_verb("muster events", declare_events, arguments);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

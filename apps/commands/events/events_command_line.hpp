@@ -9,7 +9,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -34,4 +34,4 @@ struct events_command_line {
 /// Declares `muster events`. Parsing the arguments with `verb` then fills `line`.
 void declare_events(verb_parser& verb, events_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -44,7 +44,7 @@ std::string to_event_line(const boost::json::value& record) {
   return fmt::format("time={} {}", text_member(record, "time"), to_log_line(log_event));
 }
 
-void print_stored_event(const std::string& json_line, const config::events_command_line& options) {
+void print_stored_event(const std::string& json_line, const events_command_line& options) {
   boost::json::error_code ignored;
   const auto record = boost::json::parse(json_line, ignored);
   const auto time = text_member(record, "time");
@@ -54,7 +54,7 @@ void print_stored_event(const std::string& json_line, const config::events_comma
   }
 }
 
-int print_remote_events(const config::events_command_line& options) {
+int print_remote_events(const events_command_line& options) {
   const operate::api_client registry{options.properties};
   grid_events events{registry, options.since_time, [](std::string_view text) { print_warning(events_program, text); }};
   if (const auto listed = registry.names_replica() ? result<void>{} : events.include_all_replicas(); !listed) {
@@ -71,15 +71,15 @@ int print_remote_events(const config::events_command_line& options) {
   }
 }
 
-int print_events(const config::events_command_line& options) {
-  os::event_file_reader files{options.database};
+int print_events(const events_command_line& options) {
+  grid::replication::event_file_reader files{options.database};
   while (true) {
     const auto json_line = files.next_line();
     if (!json_line) return fail_events_command(json_line.error(), /*exit_code=*/1);
     if (files.take_missed_files() != 0) print_warning(events_program, event_gap_warning);
     if (const auto& text = *json_line) {
       print_stored_event(*text, options);
-      if (os::is_event_before(*text, options.since_time)) files.skip_before(options.since_time);
+      if (grid::replication::is_event_before(*text, options.since_time)) files.skip_before(options.since_time);
     } else if (!options.follows || !operate::pause_while_read(follow_interval)) {
       return 0;
     }
@@ -88,8 +88,8 @@ int print_events(const config::events_command_line& options) {
 
 }  // namespace
 
-int run(const config::run_events& command) {
-  auto options = config::parse_events_command_line(command.arguments);
+int run(const run_events& command) {
+  auto options = parse_events_command_line(command.arguments);
   if (!options) return fail_events_command(options.error(), /*exit_code=*/2);
   if (!options->help.empty()) {
     fmt::print("{}", options->help);
@@ -97,7 +97,7 @@ int run(const config::run_events& command) {
   }
   set_json_errors(options->writes_json);
   if (const auto age = options->since_age) {
-    options->since_time = api::to_time_text(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
+    options->since_time = grid::front_end::api::to_time_text(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
   }
   if (options->is_remote) return print_remote_events(*options);
   if (!options->database.empty()) warn_of_unused_except(options->properties, {}, "with a database's directory");
@@ -115,7 +115,7 @@ int run(const config::run_events& command) {
          "no database is specified; give its directory, the replica's --Ice.Config=FILE or --locator"},
         /*exit_code=*/2);
   }
-  if (const auto checked = os::check_event_directory(options->database); !checked) {
+  if (const auto checked = grid::replication::check_event_directory(options->database); !checked) {
     return fail_events_command(checked.error(), /*exit_code=*/1);
   }
   warn_of_unused_except(options->properties, {"Ice.Config", "IceGrid.Registry.LMDB.Path"},

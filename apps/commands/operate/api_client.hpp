@@ -13,17 +13,18 @@
 namespace muster::apps::operate {
 
 namespace json = boost::json;
-using pairs = config::operate_command_line::pairs;
+using pairs = operate_command_line::pairs;
 
 /// Calls the routes of `/api/v1/` through an agent, or over Ice if a locator is configured. Over Ice it calls the
 /// master, or another replica if no master works. It is thread-safe.
 class api_client {
  public:
   /// If the login fails, each call returns the error.
-  explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading,
+  explicit api_client(const pairs& properties,
+                      grid::ice::admin_client::purpose use = grid::ice::admin_client::purpose::for_reading,
                       agent_client::need needs = agent_client::need::replica);
   /// Opens the connection that the command's row asks for.
-  explicit api_client(const config::operate_command_line& line);
+  explicit api_client(const operate_command_line& line);
 
   /// Calls a route, and blocks until the answer or a timeout. `path` has the segments after `/api/v1`. If the replica
   /// rejects the request, the error is `conflict` or `already_exists`. After any other error, create a new client.
@@ -37,14 +38,14 @@ class api_client {
   [[nodiscard]] bool names_replica() const { return names_replica_; }
 
  private:
-  [[nodiscard]] result<api::response> send(const api::request& asked) const;
+  [[nodiscard]] result<grid::front_end::api::response> send(const grid::front_end::api::request& asked) const;
 
   mutable registry_login login_;
   bool names_replica_{false};
   const agent_client* agent_{};  ///< null if the calls go over Ice
 };
 
-using route_caller = std::function<result<api::response>(const api::request&)>;
+using route_caller = std::function<result<grid::front_end::api::response>(const grid::front_end::api::request&)>;
 
 /// Builds a request for a route of `/api/v1/`, sends it with the function `call`, and parses the answer. The errors are
 /// those of `api_client::call`.
@@ -53,7 +54,7 @@ using route_caller = std::function<result<api::response>(const api::request&)>;
                                              std::string content = {});
 
 /// Sends a change to `/api/v1/changes`. Returns the proxy that it has replaced or removed, or an empty text.
-[[nodiscard]] result<std::string> send_change(const agent_client& agent, const catalog::change& change,
+[[nodiscard]] result<std::string> send_change(const agent_client& agent, const grid::catalog::change& change,
                                               const pairs& parameters = {});
 
 /// An object's member as text. Empty if it is null or missing.

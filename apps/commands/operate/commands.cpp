@@ -16,8 +16,6 @@
 namespace muster::apps::operate {
 namespace {
 
-using config::operate_verb;
-
 constexpr int status_with_problems = 3;
 
 /// Removes the fields that change all the time, so that `--watch` appends output only for real changes.
@@ -51,6 +49,15 @@ void warn_of_next_start(const command_line& line, const json::value& server) {
   print_warning(line.program,
                 fmt::format("{0} will start again {1}; to keep it stopped, first run: muster servers disable {0}{2}",
                             printable(field(server, "id")), activation == "always" ? "at once" : "on demand",
+                            grid_options_text(line.properties)));
+}
+
+void warn_of_drain(const command_line& line, const json::value& enabled_server) {
+  if (field(enabled_server, "enabled") != "false") return;
+  std::ignore = std::fflush(stdout);
+  print_warning(line.program,
+                fmt::format("{} stays disabled while its node is drained; run: muster nodes resume {}{}",
+                            printable(field(enabled_server, "id")), printable(field(enabled_server, "node")),
                             grid_options_text(line.properties)));
 }
 
@@ -226,6 +233,7 @@ result<int> apply_to_servers(const command_line& line, const api_client& registr
     if (!line.writes_json && describes) fmt::print("{}{}", i == 0 ? "" : "\n", detail_view(*answer));
     if (!line.writes_json && !describes) fmt::print("{}: {}\n", id, printable(state_text(*answer)));
     if (line.action == operate_verb::servers_stop) warn_of_next_start(line, *answer);
+    if (line.action == operate_verb::servers_enable) warn_of_drain(line, *answer);
     answers.push_back(*std::move(answer));
   }
   if (line.writes_json) fmt::print("{}", json_line(answers));

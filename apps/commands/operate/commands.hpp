@@ -5,7 +5,7 @@
 /// The commands for operators. Each returns its exit status, or the error to print.
 namespace muster::apps::operate {
 
-using command_line = config::operate_command_line;
+using command_line = operate_command_line;
 
 [[nodiscard]] result<int> show_status(const command_line& line);
 /// Prints the list at `/api/v1/ROUTE`. With --quiet, it prints only the field `key` of each item.

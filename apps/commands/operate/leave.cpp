@@ -17,16 +17,16 @@ result<int> leave_grid(const command_line& line) {
       if (failure) return fail(errc::io_error, "cannot read '{}': {}", folder.string(), failure.message());
       continue;
     }
-    const auto node = os::node_directory::open(folder);
+    const auto node = grid::node::processes::node_directory::open(folder);
     if (!node && node.error().code == errc::locked) {
       return fail(errc::locked, "a node is running with the data directory '{}'; stop it first", folder.string());
     }
-    if (const auto forgotten = node.and_then(&os::node_directory::forget_grid); !forgotten) {
+    if (const auto forgotten = node.and_then(&grid::node::processes::node_directory::forget_grid); !forgotten) {
       return fail(forgotten.error());
     }
     // Delete the old grid's revocations, because the next grid may have machines with the same names.
     node->revocations_file().remove();
-    print_result(line.writes_json, {{"folder", api::to_json_text(line.name)}, {"outcome", "left"}},
+    print_result(line.writes_json, {{"folder", grid::front_end::api::to_json_text(line.name)}, {"outcome", "left"}},
                  printable(line.name) +
                      ": the node has left its grid; at its next start it joins the grid that --join or "
                      "Ice.Default.Locator names\n");

@@ -8,7 +8,7 @@
 namespace muster::apps::operate {
 
 log_lines::log_lines(std::string file, receiver take)
-    : is_journal_{file == node_protocol::journal_log}, take_{std::move(take)}, current_{std::move(file)} {
+    : is_journal_{file == grid::node::protocol::journal_log}, take_{std::move(take)}, current_{std::move(file)} {
   lines_[current_].file = current_;
 }
 
@@ -27,17 +27,17 @@ void log_lines::add(std::string_view text) {
 }
 
 bool log_lines::take_lead(std::string_view& rest) {
-  if (!is_journal_ || (!is_at_line_start_ && rest.front() != node_protocol::journal_break)) return true;
+  if (!is_journal_ || (!is_at_line_start_ && rest.front() != grid::node::protocol::journal_break)) return true;
   const auto next = rest.substr(is_at_line_start_ ? 0 : 1);
-  const auto lead = node_protocol::read_journal_lead(next);
-  if (!lead) return next.size() >= node_protocol::journal_lead_bytes || next.contains('\n');
+  const auto lead = grid::node::protocol::read_journal_lead(next);
+  if (!lead) return next.size() >= grid::node::protocol::journal_lead_bytes || next.contains('\n');
   current_ = lead->stream;
   auto& line = lines_[current_];
   // Finish the stream's previous line if this entry does not continue it, which means that its writer has exited.
   if (!lead->continues_line && !line.text.empty()) end(line);
   if (line.text.empty()) line = {current_, std::string{lead->time}, "", /*lacks_beginning=*/lead->continues_line};
   is_at_line_start_ = false;
-  rest = next.substr(node_protocol::journal_lead_bytes);
+  rest = next.substr(grid::node::protocol::journal_lead_bytes);
   return true;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "apps/commands/operate/commands.hpp"
@@ -18,7 +19,11 @@ class log_printer {
   void print(const std::string& server, log_line& line, bool has_ended);
 
  private:
+  /// Says on stderr that the lines of another file begin, because their place does not tell when they were written.
+  void announce_file(const std::string& server, const std::string& file);
+
   const command_line& options_;
+  std::map<std::string, std::string> last_file_of_;  ///< by server
   bool names_servers_{false};
   const log_line* open_line_{nullptr};  ///< the line printed last, if it is unfinished
 };

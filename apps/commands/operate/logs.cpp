@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <list>
+#include <map>
+#include <ranges>
 
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/log_printer.hpp"
@@ -9,6 +11,7 @@
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
 
 namespace muster::apps::operate {
@@ -26,7 +29,7 @@ class log_follower {
   /// Prints the lines that were added since the last call. Fails only if the session is lost; a file that cannot be
   /// read is reported once.
   [[nodiscard]] result<void> catch_up(const api_client& registry, const log_source& source) {
-    bool has_news = false;
+    has_new_text_ = false;
     for (bool is_at_end = false; !is_at_end;) {
       pairs parameters = line_.parameters;
       parameters.insert(parameters.end(), {{"file", file_}, {"cursor", cursor_}});
@@ -42,21 +45,24 @@ class log_follower {
       cursor_ = field(*chunk, "cursor");
       is_at_end = chunk->at("at_end").as_bool();
       const std::string_view text = chunk->at("text").as_string();
-      has_news |= !text.empty();
+      has_new_text_ |= !text.empty();
       lines_.add(text);
     }
-    has_text_ |= has_news;
-    if (has_news && line_.follows && line_.shows_times && file_ != node_protocol::journal_log) {
+    has_text_ |= has_new_text_;
+    if (has_new_text_ && line_.follows && line_.shows_times && file_ != grid::node::protocol::journal_log) {
       warn_of_unused("--timestamps", "on servers that write their own log files");
     }
-    if (!line_.follows || !has_news) lines_.flush(/*ends_them=*/!line_.follows);
+    if (!line_.follows || !has_new_text_) lines_.flush(/*ends_them=*/!line_.follows);
     return {};
   }
   [[nodiscard]] bool has_failed() const noexcept { return failures_ != 0; }
   /// Whether the command may still switch from this file to the server's journal, the file that combines stdout and
   /// stderr. It may do so until some text of this file has been printed.
-  [[nodiscard]] bool is_provisional() const { return !has_text_ && file_ != node_protocol::journal_log; }
-  [[nodiscard]] const std::string& server() const noexcept { return server_; }
+  [[nodiscard]] bool is_provisional() const { return !has_text_ && file_ != grid::node::protocol::journal_log; }
+  /// Whether `catch_up` has nothing to do until the file changes: no unfinished line to show, no failure to confirm.
+  [[nodiscard]] bool is_idle() const noexcept {
+    return !has_new_text_ && (failures_ == 0 || failures_ >= quiet_failures_max);
+  }
 
  private:
   static constexpr std::uint64_t quiet_failures_max = 8;
@@ -67,6 +73,7 @@ class log_follower {
   log_lines lines_;
   std::string cursor_;
   bool has_text_{false};
+  bool has_new_text_{false};   ///< the last `catch_up` has read some text
   std::uint64_t failures_{0};  ///< consecutive failed reads
 };
 
@@ -81,21 +88,20 @@ std::vector<std::string> streams_of(const api_client& registry, const log_source
   return {"stdout", "stderr"};
 }
 
+/// Chooses the files of one server, unless `followers` already has the final choice.
 void follow_server(const command_line& line, const api_client& registry, const log_source& source, log_printer& printer,
                    std::list<log_follower>& followers) {
   const auto& id = source.server;
-  const auto is_its = [&](const log_follower& one) { return one.server() == id; };
-  const bool is_new = std::ranges::none_of(followers, is_its);
   const auto chosen = std::ranges::find(line.parameters, "file", &pairs::value_type::first);
   if (chosen != line.parameters.end()) {
-    if (is_new) followers.emplace_back(line, printer, id, chosen->second);
+    if (followers.empty()) followers.emplace_back(line, printer, id, chosen->second);
     return;
   }
-  if (std::ranges::any_of(followers, [&](const auto& one) { return is_its(one) && !one.is_provisional(); })) return;
-  if (!source.identify(registry, node_protocol::journal_log).empty()) {
-    followers.remove_if(is_its);
-    followers.emplace_back(line, printer, id, std::string{node_protocol::journal_log});
-  } else if (is_new) {
+  if (!std::ranges::all_of(followers, &log_follower::is_provisional)) return;
+  if (!source.identify(registry, grid::node::protocol::journal_log).empty()) {
+    followers.clear();
+    followers.emplace_back(line, printer, id, std::string{grid::node::protocol::journal_log});
+  } else if (followers.empty()) {
     if (line.shows_times && !line.follows) {
       print_warning(line.program, printable(id + ": --timestamps works only for programs without Ice"));
     }
@@ -103,33 +109,53 @@ void follow_server(const command_line& line, const api_client& registry, const l
   }
 }
 
-/// Prints the logs of the servers that `select` returns. With --follow, `select` is called again before each poll.
+/// Gets the next answer of the route `log-marks`, in which a server's mark changes when its logs may have more to read.
+/// Returns null if the replica does not answer that, so that all logs are polled.
+json::value next_marks(const command_line& line, const api_client& registry, const json::value& previous, bool waits) {
+  // End the wait before the command would announce it as a slow request.
+  const auto timeout = waits ? registry.timeouts().notice() * 3 / 4 : duration{};
+  pairs parameters = line.selection;
+  parameters.insert(parameters.end(), {{"index", field(previous, "index")}, {"timeout", to_duration_text(timeout)}});
+  const auto next = registry.call("GET", {"log-marks"}, parameters).value_or(nullptr);
+  return next.is_null() || next.as_object().contains("marks") ? next : previous;
+}
+
+/// Prints the logs of the servers that `select` returns. With --follow, `select` is called again after each change.
 result<int> print_logs(const command_line& line, const api_client& registry,
                        const std::function<std::vector<log_source>()>& select) {
   log_printer printer{line};
-  std::list<log_follower> followers;
+  // A removed server keeps its followers and their read positions, because the next start-first update reuses its id.
+  std::map<std::string, std::list<log_follower>> followers;
+  std::vector<log_source> sources;
+  json::value answer;
+  json::value marks;
+  bool is_idle = false;
   do {
-    const auto sources = select();
+    if (line.follows) answer = next_marks(line, registry, answer, /*waits=*/is_idle);
+    const auto old_marks = std::exchange(marks, answer.is_null() ? answer : answer.at("marks"));
+    if (marks.is_null() || marks != old_marks) sources = select();
     // With no log to read, make one call anyway, to notice if the credentials are no longer accepted.
     if (const auto caller = sources.empty() ? registry.call("GET", {"caller"}) : json::value{};
         !caller && caller.error().code == errc::permission_denied) {
       return fail(caller.error());
     }
-    const auto source_of = [&](const log_follower& one) {
-      return std::ranges::find(sources, one.server(), &log_source::server);
-    };
-    for (const auto& source : sources) follow_server(line, registry, source, printer, followers);
     if (sources.size() > 1) printer.name_servers();
-    for (auto& follower : followers) {
-      // Skip a removed server, but keep its follower and read position, because the next start-first update reuses the
-      // server's id.
-      if (source_of(follower) == sources.end()) continue;
-      if (const auto outcome = follower.catch_up(registry, *source_of(follower)); !outcome) {
-        return fail(outcome.error());
+    is_idle = true;
+    for (const auto& source : sources) {
+      auto& files = followers[source.server];
+      const auto mark = field(marks, source.server);
+      const bool is_unchanged = !mark.empty() && mark == field(old_marks, source.server);
+      if (is_unchanged && !files.empty() && std::ranges::all_of(files, &log_follower::is_idle)) continue;
+      follow_server(line, registry, source, printer, files);
+      for (auto& file : files) {
+        if (const auto outcome = file.catch_up(registry, source); !outcome) return fail(outcome.error());
+        // A removed server has no mark either, but it writes nothing more that is worth polling for.
+        is_idle &= file.is_idle() && (!mark.empty() || !source.node.empty());
       }
     }
   } while (line.follows && pause_while_read(std::chrono::milliseconds{250}));
-  return std::ranges::any_of(followers, &log_follower::has_failed) && !line.follows ? 1 : 0;
+  auto all_files = followers | std::views::values | std::views::join;
+  return !line.follows && std::ranges::any_of(all_files, &log_follower::has_failed) ? 1 : 0;
 }
 
 }  // namespace

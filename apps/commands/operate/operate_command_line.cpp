@@ -6,7 +6,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 struct operate_noun {
@@ -445,4 +445,4 @@ result<operate_command_line> parse_operate_command_line(std::span<const std::str
   return parse_verb("muster " + arguments.front(), declare_operate, arguments.subspan(1));
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -9,7 +9,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -99,4 +99,4 @@ struct operate_command_line {
 /// Declares the verbs of the command `noun`, such as `servers`. Parsing a verb fills `line`.
 void declare_operate(verb_parser& noun, operate_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

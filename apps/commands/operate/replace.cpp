@@ -119,7 +119,8 @@ result<json::array> remaining_servers(const command_line& line, const json::arra
 result<int> replace_node(const command_line& line) {
   const auto programs = programs_to_move(line);
   if (!programs) return fail(programs.error());
-  const unreachable_servers unreachable{[&](std::string_view list) { return api_client{line}.call("GET", {list}); }};
+  const unreachable_servers unreachable{
+      [&](auto list, const auto& selection) { return api_client{line}.call("GET", {list}, selection); }};
   json::array moved;
   bool has_failed = false;
   for (const auto& name : *programs) {

@@ -14,7 +14,7 @@
 #include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
-#include "muster/grid/rollout/machine.hpp"
+#include "muster/grid/rollout/state_machine.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/thread_start.hpp"
 
@@ -86,7 +86,7 @@ class restart_report {
 
 /// Reports why servers are skipped. Fails if there is none to restart. Also fails if a selected server is disabled,
 /// unless it is skipped because of its node or the selection uses `--group`.
-result<void> report_plan(const command_line& line, const rollout::record& planned, const restart_view& grid,
+result<void> report_plan(const command_line& line, const grid::rollout::record& planned, const restart_view& grid,
                          restart_report& report) {
   for (const auto& id : planned.left_out) {
     const auto node = grid.state_of(grid.server(id).node);
@@ -105,12 +105,12 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
 /// Runs a rolling restart from this command, when no master can drive it. The progress is not stored. For each server,
 /// a single request to the replica checks, withdraws, restarts and verifies it, so the state machine's actions before
 /// and after `action::restart` succeed at once.
-result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
+result<void> restart_by_command(const command_line& line, const api_client& registry, grid::rollout::record planned,
                                 restart_view& grid, restart_report& report) {
-  rollout::machine core{std::move(planned), /*changes=*/{}, grid};
+  grid::rollout::state_machine core{std::move(planned), /*changes=*/{}, grid};
   for (core.begin(); !core.outcome();) {
     const auto wanted = core.poll_effect(os::now());
-    const bool restarts = wanted && wanted->what == rollout::action::restart;
+    const bool restarts = wanted && wanted->what == grid::rollout::action::restart;
     result<void> outcome;
     if (!wanted) {
       show_progress("waiting for the nodes ...");
@@ -122,7 +122,7 @@ result<void> restart_by_command(const command_line& line, const api_client& regi
       outcome = registry.call("POST", {"servers", id, "restart"}, line.parameters).transform([&](const auto& one) {
         report.add(one);
       });
-    } else if (wanted->what == rollout::action::read_output) {
+    } else if (wanted->what == grid::rollout::action::read_output) {
       outcome = fail(errc::conflict, "{}", wanted->message);
     }
     if (!wanted || (restarts && outcome)) {
@@ -165,9 +165,9 @@ result<int> restart_servers(const command_line& line, const api_client& registry
   grid.update(registry, selected);
   std::vector<std::string> ids;
   for (const auto& server : selected) ids.push_back(field(server, "id"));
-  const auto planned = rollout::plan(
-      {.kind = catalog::rollout_kind::restart, .allows_down_nodes = has_argument(line.parameters, "allow-down")}, ids,
-      grid);
+  const auto planned = grid::rollout::plan(
+      {.kind = grid::catalog::rollout_kind::restart, .allows_down_nodes = has_argument(line.parameters, "allow-down")},
+      ids, grid);
   const auto accepted = planned ? report_plan(line, *planned, grid, report) : fail(planned.error());
   if (!accepted) return report.finish(accepted, ids.size());
   const auto outcome = restart_by_master(line, registry, planned->applications.front(), report);

@@ -15,18 +15,18 @@ void restart_view::update(const api_client& registry, const json::array& servers
     out.is_reported = field(one, "state") != "unknown";
     out.is_disabled = field(one, "enabled") == "false" || state_of(out.node).starts_with("drain");
     out.check_failure = field(one, "check_failure");
-    out.serves =
-        field(one, "state") == "active" && out.check_failure.empty() && node(out.node) != rollout::node_state::down;
+    out.serves = field(one, "state") == "active" && out.check_failure.empty() &&
+                 node(out.node) != grid::rollout::node_state::down;
     out.is_starting = field(one, "state") == "activating";
     out.last_failure = field(one.at("last_failure"), "cause");
     out.last_failure_id = field(one.at("last_failure"), "time");
   }
 }
 
-rollout::node_state restart_view::node(const std::string& name) const {
+grid::rollout::node_state restart_view::node(const std::string& name) const {
   const auto state = state_of(name);
-  if (state == "down" || state == "silent") return rollout::node_state::down;
-  return state == "failing" ? rollout::node_state::disk_failing : rollout::node_state::up;
+  if (state == "down" || state == "silent") return grid::rollout::node_state::down;
+  return state == "failing" ? grid::rollout::node_state::disk_failing : grid::rollout::node_state::up;
 }
 
 }  // namespace muster::apps::operate

@@ -52,7 +52,7 @@ result<void> rollout_follower::await(const std::function<result<void>()>& reques
   auto answer = request();
   if (id().empty() || (answer && subject_.is_restart)) return answer;
   if (answer) {
-    api_client master{properties_, ice::admin_client::purpose::for_writing};
+    api_client master{properties_, grid::ice::admin_client::purpose::for_writing};
     const auto found = master.call("GET", {"rollouts"}, {{"rollout", id()}});
     if (found && !found->as_array().empty()) warn_of_left_out(subject_.program, found->at(0));
     return answer;
@@ -82,12 +82,12 @@ result<void> rollout_follower::await_or_join(const std::function<result<void>()>
 }
 
 result<void> rollout_follower::follow(const error& refusal) {
-  std::optional<api_client> master{std::in_place, properties_, ice::admin_client::purpose::for_writing};
+  std::optional<api_client> master{std::in_place, properties_, grid::ice::admin_client::purpose::for_writing};
   std::string wait_reason;
   const auto timeouts = master->timeouts();
   auto deadline = timeouts.deadline();
   do {
-    if (!master) master.emplace(properties_, ice::admin_client::purpose::for_writing);
+    if (!master) master.emplace(properties_, grid::ice::admin_client::purpose::for_writing);
     const auto found = master->call("GET", {"rollouts"}, {{"rollout", id()}, {"at", "master"}});
     if (!found && found.error().code == errc::permission_denied) {
       return fail(errc::outcome_unknown, "{}; the command cannot follow the rollout: {}", refusal.message,

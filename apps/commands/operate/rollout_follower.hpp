@@ -20,7 +20,7 @@ struct rollout_target {
   duration delay;
   duration stable_time;
 
-  [[nodiscard]] bool has_timing_of(const catalog::update_strategy& strategy) const noexcept {
+  [[nodiscard]] bool has_timing_of(const grid::catalog::update_strategy& strategy) const noexcept {
     return delay == strategy.delay && stable_time == strategy.stable_time;
   }
 };

@@ -9,8 +9,6 @@
 namespace muster::apps {
 namespace {
 
-using config::operate_verb;
-
 void warn_of_idle_options(const operate::command_line& line) {
   if (line.writes_names && line.writes_json) warn_of_unused("--json", "with --quiet");
   if (has_argument(line.parameters, "ttl")) warn_of_unused_among(line.parameters, {"interval"}, "with --ttl");
@@ -20,7 +18,7 @@ void warn_of_idle_options(const operate::command_line& line) {
     warn_of_unused_among(line.properties, {"IceGridAdmin.Replica"}, "on a promotion");
   }
   if (line.action == operate_verb::bootstrap) {
-    warn_of_unused_except(line.properties, {config::agent_property, "Ice.Config", "Ice.Default.Locator"},
+    warn_of_unused_except(line.properties, {agent_property, "Ice.Config", "Ice.Default.Locator"},
                           "on a bootstrap, which uses the agent's own token");
   }
 }
@@ -75,8 +73,8 @@ result<int> run_operate_verb(const operate::command_line& line) {
 
 }  // namespace
 
-int run(const config::run_operate& command) {
-  const auto line = config::parse_operate_command_line(command.arguments);
+int run(const run_operate& command) {
+  const auto line = parse_operate_command_line(command.arguments);
   if (!line) {
     print_error("muster " + command.arguments.front(), line.error().message);
     return 2;

@@ -32,8 +32,9 @@ std::map<std::string, std::string> states_of(const json::array& items) {
       continue;
     }
     const auto address = field(item, "address");
-    const auto place =
-        address.empty() ? "" : " at " + catalog::authority_of(address, item.at("port").to_number<std::uint16_t>());
+    const auto place = address.empty()
+                           ? ""
+                           : " at " + grid::catalog::authority_of(address, item.at("port").to_number<std::uint16_t>());
     const auto reason = field(item, "reason");
     out[field(item, "id")] = fmt::format("{}{}{}{}", field(item, "health"), place, reason.empty() ? "" : ": ", reason);
   }
@@ -93,7 +94,7 @@ result<int> show_cluster(const command_line& line) {
     const auto& found = page->as_array();
     if (found.empty() || (!items.empty() && found.back() == items.back())) break;
     items.insert(items.end(), found.begin(), found.end());
-    if (line.action == config::operate_verb::cluster_members) break;
+    if (line.action == operate_verb::cluster_members) break;
     position = {{"after", field(found.back(), "key")}};
   }
   fmt::print("{}", line.writes_json ? json_line(items) : list_view(line.verb, items));

@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps::operate {
@@ -29,11 +30,11 @@ std::size_t width_of(const table_cell& cell) {
 }
 
 struct progress_state {
-  std::recursive_mutex mutex;
-  std::string text;
-  instant since{instant_never};
-  bool is_announced{false};
-  std::set<std::string> announced;
+  basic_checked_mutex<std::recursive_mutex> mutex;
+  std::string text MUSTER_GUARDED_BY(mutex);
+  instant since MUSTER_GUARDED_BY(mutex){instant_never};
+  bool is_announced MUSTER_GUARDED_BY(mutex){false};
+  std::set<std::string> announced MUSTER_GUARDED_BY(mutex);
 };
 
 progress_state& shown_progress() {
@@ -80,7 +81,7 @@ std::string age_text(std::int64_t seconds) {
 }
 
 void show_progress(std::string_view text) {
-  const std::lock_guard lock{shown_progress().mutex};
+  const mutex_guard lock{shown_progress().mutex};
   shown_progress().text = text;
   if (shows_progress()) fmt::print(stderr, "\r\033[K{}", printable(text));
   if (text.empty()) return;
@@ -89,14 +90,14 @@ void show_progress(std::string_view text) {
 }
 
 void announce_progress(std::string_view otherwise) {
-  const std::lock_guard lock{shown_progress().mutex};
+  const mutex_guard lock{shown_progress().mutex};
   const auto& text = shown_progress().text;
   if (std::exchange(shown_progress().is_announced, true) || (shows_progress() && !text.empty())) return;
   announce_wait(text.empty() ? std::string{otherwise} : text);
 }
 
 void announce_wait(const std::string& text) {
-  const std::lock_guard lock{shown_progress().mutex};
+  const mutex_guard lock{shown_progress().mutex};
   if (!shown_progress().announced.insert(text).second) return;
   (void)std::fputs(fmt::format("{}muster: {}\n", shows_progress() ? "\r\033[K" : "", printable(text)).c_str(), stderr);
 }

@@ -8,14 +8,14 @@
 
 namespace muster::apps::operate {
 
-unreachable_servers::unreachable_servers(list_reader read)
+unreachable_servers::unreachable_servers(list_reader read, const pairs& selection)
     : read_{std::move(read)}, unreachable_before_{read_unreachable_nodes()} {
-  const auto servers = read_("servers").value_or(json::array{});
+  const auto servers = read_("servers", selection).value_or(json::array{});
   for (const auto& server : servers.as_array()) ids_by_node_[field(server, "node")].insert(field(server, "id"));
 }
 
 std::set<std::string> unreachable_servers::read_unreachable_nodes() const {
-  const auto nodes = read_("nodes").value_or(json::array{});
+  const auto nodes = read_("nodes", /*selection=*/{}).value_or(json::array{});
   std::set<std::string> unreachable;
   for (const auto& node : nodes.as_array()) {
     const auto state = field(node, "state");
@@ -33,7 +33,7 @@ std::vector<std::string> unreachable_servers::removal_warnings() const {
     return !unreachable_before_.contains(entry.first) && !unreachable_now.contains(entry.first);
   });
   if (removed.empty()) return {};
-  const auto remaining = read_("servers");
+  const auto remaining = read_("servers", /*selection=*/{});
   if (!remaining) {
     return {"some nodes are unreachable, so servers removed from them may keep running; see `muster nodes list`"};
   }

@@ -16,10 +16,10 @@ namespace muster::apps::operate {
 class unreachable_servers {
  public:
   /// Reads a list below `/api/v1/`, such as "nodes".
-  using list_reader = std::function<result<json::value>(std::string_view name)>;
+  using list_reader = std::function<result<json::value>(std::string_view name, const pairs& selection)>;
 
-  /// Records the servers of all nodes. Records none if the lists cannot be read, as with IceGrid.
-  explicit unreachable_servers(list_reader read);
+  /// Records the selected servers, by default all. Records none if the lists cannot be read, as with IceGrid.
+  explicit unreachable_servers(list_reader read, const pairs& selection = {});
 
   /// Returns a warning for each unreachable node from which servers have since been removed or moved away.
   [[nodiscard]] std::vector<std::string> removal_warnings() const;

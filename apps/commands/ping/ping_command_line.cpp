@@ -6,12 +6,12 @@
 #include "apps/tree/verb_parser.hpp"
 #include "muster/config/endpoint_text.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 result<void> check_ping_locator(const std::string& locator) {
   constexpr std::string_view advice = "expected <instance>/Locator:<endpoints>; muster ping --help explains it";
-  const auto proxy = parse_proxy(locator);
+  const auto proxy = config::parse_proxy(locator);
   if (!proxy) return fail(errc::invalid_argument, "--locator '{}': {}; {}", locator, proxy.error().message, advice);
   if (proxy->endpoints.empty()) {
     return fail(errc::invalid_argument, "--locator '{}': it has no endpoint; {}", locator, advice);
@@ -57,4 +57,4 @@ result<ping_command> parse_ping(std::span<const std::string> arguments) {
   return parse_verb("muster ping", declare_ping, arguments);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

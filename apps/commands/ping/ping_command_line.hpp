@@ -10,7 +10,7 @@
 #include "apps/common/show_text.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -29,4 +29,4 @@ using ping_command = std::variant<show_text, ping_replica>;
 /// Declares `muster ping`. Parsing the command sets `parsed`.
 void declare_ping(verb_parser& verb, ping_command& parsed);
 
-}  // namespace muster::config
+}  // namespace muster::apps

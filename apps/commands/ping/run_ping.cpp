@@ -17,22 +17,22 @@
 namespace muster::apps {
 namespace {
 
-void print_answers(const std::vector<ice::ping_answer>& answers, bool writes_json) {
+void print_answers(const std::vector<grid::ice::ping_answer>& answers, bool writes_json) {
   boost::json::array endpoints;
   std::string text;
   for (const auto& answer : answers) {
     const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(answer.round_trip).count();
-    boost::json::object fields{{"endpoint", api::to_json_text(answer.endpoint)},
+    boost::json::object fields{{"endpoint", grid::front_end::api::to_json_text(answer.endpoint)},
                                {"up", answer.is_up},
                                {"registry", nullptr},
                                {"round_trip_us", nullptr},
                                {"failure", nullptr}};
     if (answer.is_up) {
-      fields["registry"] = api::to_json_text(answer.registry);
+      fields["registry"] = grid::front_end::api::to_json_text(answer.registry);
       fields["round_trip_us"] = micros;
       text += fmt::format("{}: up, {} ({} us)\n", answer.endpoint, answer.registry, micros);
     } else {
-      fields["failure"] = api::to_json_text(answer.failure);
+      fields["failure"] = grid::front_end::api::to_json_text(answer.failure);
       text += fmt::format("{}: no answer: {}\n", answer.endpoint, answer.failure);
     }
     endpoints.emplace_back(std::move(fields));
@@ -42,13 +42,13 @@ void print_answers(const std::vector<ice::ping_answer>& answers, bool writes_jso
 
 }  // namespace
 
-int run(const config::ping_replica& command) {
+int run(const ping_replica& command) {
   const auto fail_command = [](const error& cause) {
     print_error("muster ping", cause);
     return 1;
   };
   if (!command.locator.empty()) {
-    warn_of_unused_among(command.properties, {config::agent_property, "IceGridAdmin."}, "with --locator");
+    warn_of_unused_among(command.properties, {agent_property, "IceGridAdmin."}, "with --locator");
     if (has_argument(command.properties, "Ice.Default.Locator")) {
       warn_of_unused("--Ice.Default.Locator", "with --locator");
     }
@@ -57,17 +57,17 @@ int run(const config::ping_replica& command) {
                               ? find_grid("muster ping", command.properties).and_then(&grid_address::for_ice)
                               : load_tool_properties("muster ping", command.properties);
   if (!properties) return fail_command(properties.error());
-  if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail_command(usable.error());
+  if (const auto usable = grid::daemon::check_encrypted_key(*properties); !usable) return fail_command(usable.error());
   const auto locator = command.locator.empty() ? config::value_of(*properties, "Ice.Default.Locator") : command.locator;
   if (locator.empty()) {
     print_error("muster ping",
                 "no locator to ask; give --locator or the property Ice.Default.Locator (see muster ping --help)");
     return 2;
   }
-  const auto answers = ice::ping_locator(locator, command.timeout, os::now, *properties);
+  const auto answers = grid::ice::ping_locator(locator, command.timeout, os::now, *properties);
   if (!answers) return fail_command(answers.error());
   print_answers(*answers, command.writes_json);
-  return std::ranges::all_of(*answers, &ice::ping_answer::is_up) ? 0 : 1;
+  return std::ranges::all_of(*answers, &grid::ice::ping_answer::is_up) ? 0 : 1;
 }
 
 }  // namespace muster::apps

@@ -43,7 +43,8 @@ class cluster_query {
     boost::json::array entries;
     for (const auto& [key, count] : *found) {
       text += fmt::format("{}\t{}\n", printable(key), count);
-      entries.push_back(boost::json::object{{"key", api::to_json_text(key)}, {"registrations", count}});
+      entries.push_back(
+          boost::json::object{{"key", grid::front_end::api::to_json_text(key)}, {"registrations", count}});
     }
     return output({"keys", {{"count", found->size()}, {"keys", std::move(entries)}}}, std::move(text));
   }
@@ -79,9 +80,9 @@ class cluster_query {
     const instant start = os::now();
     const duration limit = timeout_.value_or(default_ask_timeout);
     while (answer.wait_for(std::chrono::milliseconds{20}) != std::future_status::ready) {
-      const std::string obstacle = guest_.cluster()->members()->why_no_gateway;
-      if (os::now() - start < limit && (obstacle.empty() || timeout_)) continue;
-      if (!obstacle.empty()) return fail(errc::unavailable, "{}", obstacle);
+      const std::string blocker = guest_.cluster()->members()->why_no_gateway;
+      if (os::now() - start < limit && (blocker.empty() || timeout_)) continue;
+      if (!blocker.empty()) return fail(errc::unavailable, "{}", blocker);
       return fail(errc::timed_out, "no seed has given a complete answer within {}; check --seed, or raise --timeout",
                   to_duration_text(limit));
     }
@@ -100,7 +101,7 @@ class cluster_query {
 
 }  // namespace
 
-result<std::string> query_cluster(const config::receptionist_command_line& line, config::property_map properties,
+result<std::string> query_cluster(const receptionist_command_line& line, config::property_map properties,
                                   event_log& log) try {
   const auto timeout = parse_duration(line.timeout);
   if (timeout && *timeout > std::chrono::hours{24}) {
@@ -111,7 +112,7 @@ result<std::string> query_cluster(const config::receptionist_command_line& line,
   auto pool = os::actor_pool::make({.threads = 1});
   if (!pool) return fail(std::move(pool).error());
   const cluster_query query{*std::move(pool), std::move(properties), log, timeout, line.writes_json};
-  using action = config::receptionist_command_line::action;
+  using action = receptionist_command_line::action;
   if (line.requested == action::members) return query.members();
   return line.requested == action::find ? query.find(line.key) : query.keys(line.key);
 } catch (const refused& failure) {

@@ -25,7 +25,7 @@ constexpr std::size_t keys_shown_max = 1000;
 
 json::object key_and_ref(const any_key& key, const any_ref& ref) {
   json::object out;
-  out["key"] = api::to_json_text(key.id());
+  out["key"] = grid::front_end::api::to_json_text(key.id());
   out["ref"] = to_json(ref.address());
   return out;
 }
@@ -38,7 +38,7 @@ void console::on_start(context& self) {
   self_ = &self;
   self_node_ = options_->node->self();
   json::object fields = to_json(self_node_);
-  fields["address"] = api::to_json_text(options_->node->address());
+  fields["address"] = grid::front_end::api::to_json_text(options_->node->address());
   show({"started", std::move(fields)});
   options_->system.dead_letters().subscribe(self.self());
   options_->node->subscribe(self.self());
@@ -73,7 +73,7 @@ void console::handle(const lost_events_timer&) {
 void console::show_error(std::size_t line, std::string_view message) {
   json::object fields;
   if (line > 0) fields["line"] = line;
-  fields["sentence"] = api::to_json_text(message);
+  fields["sentence"] = grid::front_end::api::to_json_text(message);
   show({"error", std::move(fields)});
 }
 
@@ -83,7 +83,7 @@ void console::show_listing(const any_listing& listing, const json::object& extra
 
 void console::show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber) {
   json::object fields;
-  fields["key"] = api::to_json_text(answer.key.id());
+  fields["key"] = grid::front_end::api::to_json_text(answer.key.id());
   if (subscriber != nullptr) fields["subscriber"] = to_json(subscriber->address());
   fields["reason"] = json_view(to_string(answer.reason));
   fields["limit"] = answer.limit;
@@ -98,7 +98,7 @@ void console::show_left(std::string_view reason) {
   if (std::exchange(has_shown_left_, true)) return;
   json::object fields = to_json(self_node_);
   fields["asked"] = was_asked_to_leave_;
-  if (!reason.empty()) fields["sentence"] = api::to_json_text(reason);
+  if (!reason.empty()) fields["sentence"] = grid::front_end::api::to_json_text(reason);
   show({"left", std::move(fields)});
 }
 
@@ -156,7 +156,7 @@ void console::handle(keys_snapshot snapshot) {
   json::array keys;
   for (std::size_t i = 0; i < count; ++i) {
     json::object entry;
-    entry["key"] = api::to_json_text(snapshot.keys[i].id.view());
+    entry["key"] = grid::front_end::api::to_json_text(snapshot.keys[i].id.view());
     entry["registrations"] = snapshot.keys[i].registrations;
     keys.push_back(std::move(entry));
   }
@@ -170,8 +170,8 @@ void console::handle(keys_snapshot snapshot) {
 void console::handle(const echo_received& report) {
   json::object fields;
   fields["ref"] = to_json(report.receiver.address());
-  fields["from"] = api::to_json_text(report.message.from_node);
-  fields["text"] = api::to_json_text(report.message.text);
+  fields["from"] = grid::front_end::api::to_json_text(report.message.from_node);
+  fields["text"] = grid::front_end::api::to_json_text(report.message.text);
   show({"received", std::move(fields)});
 }
 
@@ -180,7 +180,7 @@ void console::handle(const echo_answer& answer) {
   fields["ref"] = to_json(actor_address{.node = {answer.node, node_incarnation{answer.node_incarnation}},
                                         .path = answer.path,
                                         .incarnation = actor_incarnation{answer.incarnation}});
-  fields["text"] = api::to_json_text(answer.text);
+  fields["text"] = grid::front_end::api::to_json_text(answer.text);
   show({"echoed", std::move(fields)});
 }
 
@@ -205,7 +205,7 @@ void console::handle(const receptionist::registered& answer) {
 void console::handle(const receptionist::register_refused& answer) {
   json::object fields = key_and_ref(answer.key, answer.ref);
   fields["reason"] = json_view(to_string(answer.reason));
-  fields["sentence"] = api::to_json_text(answer.sentence);
+  fields["sentence"] = grid::front_end::api::to_json_text(answer.sentence);
   show({"refused", std::move(fields)});
   echo_state* const echo = echo_of(answer.ref);
   if (echo == nullptr || --echo->pending_registrations > 0 || echo->has_been_registered) return;
@@ -261,7 +261,7 @@ void console::handle(const cluster::member_news& news) {
 void console::handle(const dead_letter& undelivered) {
   json::object fields;
   fields["to"] = to_json(undelivered.to.address());
-  fields["type"] = api::to_json_text(undelivered.type);
+  fields["type"] = grid::front_end::api::to_json_text(undelivered.type);
   fields["reason"] = json_view(to_string(undelivered.reason));
   show({"dead_letter", std::move(fields)});
 }
@@ -366,7 +366,7 @@ void console::run(std::size_t line, const unsubscribe_key& command) {
   if (!subscriber) return;
   options_->local_receptionist.tell(receptionist::unsubscribe{any_key{command.key}, subscriber});
   json::object fields;
-  fields["key"] = api::to_json_text(command.key);
+  fields["key"] = grid::front_end::api::to_json_text(command.key);
   if (command.name) fields["subscriber"] = to_json(subscriber.address());
   fields["line"] = line;
   show({"unsubscribed", std::move(fields)});
@@ -378,7 +378,7 @@ void console::run(std::size_t line, const send_text& command) {
     const auto receivers = listing.as<echo_message>();
     for (const auto& ref : receivers.refs) ref.tell(echo_message{command.text, self_node_.name, self_->self()});
     json::object fields;
-    fields["key"] = api::to_json_text(command.key);
+    fields["key"] = grid::front_end::api::to_json_text(command.key);
     fields["count"] = receivers.refs.size();
     if (const auto skipped = listing.size() - receivers.all_refs.size(); skipped > 0) fields["left_out"] = skipped;
     fields["line"] = line;
@@ -390,7 +390,7 @@ void console::run(std::size_t line, const watch_key& command) {
   find(line, command.key, [this, line, command](const any_listing& listing) {
     for (const auto& registration : listing.entries()) self_->watch(registration.ref);
     json::object fields;
-    fields["key"] = api::to_json_text(command.key);
+    fields["key"] = grid::front_end::api::to_json_text(command.key);
     fields["count"] = listing.size();
     fields["line"] = line;
     show({"watching", std::move(fields)});
@@ -444,7 +444,7 @@ void console::run(std::size_t, const quit_console&) { begin_shutdown({}); }
 
 void console::run(std::size_t line, const show_commands&) {
   json::object fields;
-  fields["text"] = api::to_json_text(console_commands_text());
+  fields["text"] = grid::front_end::api::to_json_text(console_commands_text());
   fields["line"] = line;
   show({"help", std::move(fields)});
 }

@@ -48,7 +48,7 @@ std::string text_of(const json::object& event, std::string_view field) {
   return json::value_to<std::string>(event.at(json::string_view{field.data(), field.size()}));
 }
 
-/// The events and their fields, parsed from the table in docs/reference/actor-command.md.
+/// The events and their fields, parsed from the table in docs/guide/clusters.md.
 struct documented_events {
   std::map<std::string, std::set<std::string>> fields;  ///< by event name; includes nested fields and enum values
   std::set<std::string> ref_fields;                     ///< the fields of an actor ref
@@ -66,10 +66,10 @@ struct documented_events {
   static const documented_events& get() {
     static const documented_events documented = [] {
       documented_events out;
-      std::ifstream file{MUSTER_DOCS "/reference/actor-command.md"};
+      std::ifstream file{MUSTER_DOCS "/guide/clusters.md"};
       bool is_in_events_section = false;
       for (std::string line; std::getline(file, line);) {
-        if (line.starts_with("## ")) is_in_events_section = line == "## Events";
+        if (line.starts_with("##")) is_in_events_section = line == "### Events";
         if (line.starts_with("A **ref** is ")) out.ref_fields = backticked_words(line);
         if (!is_in_events_section || !line.starts_with("| `")) continue;
         const std::size_t names_end = line.find('|', 1);
@@ -547,7 +547,7 @@ TEST_F(at_a_console, dropped_events_are_counted_and_reported_later) {
   EXPECT_EQ(text_of(out_->events.back(), "event"), "listing");
 }
 
-// Causes every kind of event, and compares the fields with the table in docs/reference/actor-command.md.
+// Causes every kind of event, and compares the fields with the table in docs/guide/clusters.md.
 TEST_F(at_a_console, events_match_their_documentation) {
   restart_node(receptionist::options{}.max_subscribers_total(2));
   (void)start_shop();

@@ -111,7 +111,7 @@ TEST(console_command, lists_all_commands_in_its_help) {
 }
 
 TEST(console_command, every_command_is_in_the_help_of_muster_receptionist) {
-  const std::string help = config::receptionist_help("muster receptionist");
+  const std::string help = receptionist_help("muster receptionist");
   std::istringstream lines{std::string{console_commands_text()}};
   for (std::string line; std::getline(lines, line);) {
     EXPECT_THAT(help, HasSubstr("\n  " + line.substr(0, line.find("  ")) + " "));

@@ -82,16 +82,16 @@ json::string to_json_digits(std::uint64_t number) { return json::string(fmt::for
 
 json::object to_json(const actor_address& address) {
   json::object out;
-  out["node"] = api::to_json_text(address.node.name);
+  out["node"] = grid::front_end::api::to_json_text(address.node.name);
   out["node_incarnation"] = to_json_digits(address.node.incarnation.value());
-  out["path"] = api::to_json_text(address.path);
+  out["path"] = grid::front_end::api::to_json_text(address.path);
   out["incarnation"] = to_json_digits(address.incarnation.value());
   return out;
 }
 
 json::object to_json(const actor_node& node) {
   json::object out;
-  out["node"] = api::to_json_text(node.name);
+  out["node"] = grid::front_end::api::to_json_text(node.name);
   out["incarnation"] = to_json_digits(node.incarnation.value());
   return out;
 }
@@ -100,7 +100,7 @@ json::object member_fields(std::string_view status, const actor_node& node, std:
   json::object out;
   out["status"] = json::string_view{status.data(), status.size()};
   for (const auto& [key, value] : to_json(node)) out[key] = value;
-  out["address"] = api::to_json_text(address);
+  out["address"] = grid::front_end::api::to_json_text(address);
   return out;
 }
 
@@ -109,12 +109,12 @@ json::object listing_fields(const any_listing& listing, const json::object& extr
   json::array all_refs;
   for (const auto& registration : listing.entries()) {
     json::object entry = to_json(registration.ref.address());
-    entry["type"] = api::to_json_text(registration.type);
+    entry["type"] = grid::front_end::api::to_json_text(registration.type);
     if (registration.is_reachable) refs.push_back(entry);
     all_refs.push_back(std::move(entry));
   }
   json::object fields;
-  fields["key"] = api::to_json_text(listing.key.id());
+  fields["key"] = grid::front_end::api::to_json_text(listing.key.id());
   for (const auto& [key, value] : extra_fields) fields[key] = value;
   fields["refs"] = std::move(refs);
   fields["all_refs"] = std::move(all_refs);

@@ -15,7 +15,7 @@
 namespace muster::apps {
 
 /// An event that the console (`muster receptionist`) prints: a name and ordered fields. Names and fields are a stable
-/// interface, which docs/reference/actor-command.md describes.
+/// interface, which docs/guide/clusters.md#events describes.
 struct console_event {
   std::string_view name;  ///< must point to a string literal
   boost::json::object fields;

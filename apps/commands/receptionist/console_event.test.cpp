@@ -20,7 +20,7 @@ const actor_address laser_address{.node = {"A", node_incarnation{18'000'000'000'
 
 console_event listing_event() {
   console_event out{"listing", {}};
-  out.fields["key"] = api::to_json_text("third floor");
+  out.fields["key"] = grid::front_end::api::to_json_text("third floor");
   out.fields["refs"] = json::array{to_json(laser_address)};
   out.fields["all_refs"] = json::array{to_json(laser_address)};
   return out;
@@ -43,7 +43,7 @@ TEST(console_event, the_text_form_shows_the_message_type_of_a_ref) {
   json::object typed = to_json(laser_address);
   typed["type"] = "shop.till";
   json::object type_with_newline = to_json(laser_address);
-  type_with_newline["type"] = api::to_json_text("a\nb");
+  type_with_newline["type"] = grid::front_end::api::to_json_text("a\nb");
   json::object untyped = to_json(laser_address);
   untyped["type"] = "";
   EXPECT_EQ(to_text_line({"listing", {{"refs", json::array{typed, type_with_newline, untyped}}}}, instant{}, {}),
@@ -69,7 +69,7 @@ TEST(console_event, the_text_form_abbreviates_members_and_does_not_quote_help) {
 }
 
 TEST(console_event, escapes_control_characters_in_received_text) {
-  const console_event received{"received", {{"text", api::to_json_text("a\nb\x1b[2Jc \xff")}}};
+  const console_event received{"received", {{"text", grid::front_end::api::to_json_text("a\nb\x1b[2Jc \xff")}}};
   const auto text_line = to_text_line(received, instant{}, {});
   EXPECT_EQ(text_line.find('\n'), std::string::npos);
   EXPECT_EQ(text_line.find('\x1b'), std::string::npos);
@@ -79,7 +79,7 @@ TEST(console_event, escapes_control_characters_in_received_text) {
 
 RC_GTEST_PROP(console_event, any_text_gives_one_line_of_valid_json, ()) {
   const auto text = *rc::gen::container<std::string>(rc::gen::arbitrary<char>());
-  const auto line = to_json_line({"received", {{"text", api::to_json_text(text)}}}, instant{});
+  const auto line = to_json_line({"received", {{"text", grid::front_end::api::to_json_text(text)}}}, instant{});
   RC_ASSERT(line.find('\n') == std::string::npos);
   RC_ASSERT(json::parse(line).as_object().contains("text"));
 }

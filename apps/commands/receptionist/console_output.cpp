@@ -20,7 +20,7 @@ result<std::shared_ptr<console_output>> console_output::open(const options& sett
 }
 
 void console_output::attach(actor_ref<output_failed> listener) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   listener_ = std::move(listener);
   if (failure_) listener_.tell(output_failed{*failure_});
 }
@@ -30,7 +30,7 @@ bool console_output::write(const console_event& entry, instant now) {
 }
 
 void console_output::report_failure(int error_number) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   failure_ = fmt::format("the output cannot be written: {}", os::system_message(error_number));
   listener_.tell(output_failed{*failure_});
 }

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "apps/commands/receptionist/console.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/os/line_writer.hpp"
 
@@ -35,9 +35,9 @@ class console_output final : public event_sink {
   void report_failure(int error_number);
 
   const options options_;
-  std::mutex mutex_;
-  actor_ref<output_failed> listener_;
-  std::optional<std::string> failure_;
+  checked_mutex mutex_;
+  actor_ref<output_failed> listener_ MUSTER_GUARDED_BY(mutex_);
+  std::optional<std::string> failure_ MUSTER_GUARDED_BY(mutex_);
   std::unique_ptr<os::line_writer> lines_;  // declared last, because its thread uses the members above
 };
 

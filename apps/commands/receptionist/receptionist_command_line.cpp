@@ -3,7 +3,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr std::string_view log_level_property = "Muster.Log.Level";
@@ -142,8 +142,9 @@ result<receptionist_command_line> parse_receptionist_command_line(std::string_vi
   return line;
 }
 
-result<property_map> merge_receptionist_properties(property_map from_files, const receptionist_command_line& line) {
-  property_map merged = std::move(from_files);
+result<config::property_map> merge_receptionist_properties(config::property_map from_files,
+                                                           const receptionist_command_line& line) {
+  config::property_map merged = std::move(from_files);
   for (const auto& [name, value] : line.properties) merged.insert_or_assign(name, value);
   if (!line.name.empty()) merged.insert_or_assign("cluster.node-name", line.name);
   if (!line.listen.empty()) merged.insert_or_assign("cluster.listen", line.listen);
@@ -173,9 +174,9 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
   if (line.is_query()) return merged;
   // The node generates its own name if several processes may share this command line: the copies of a service, or
   // processes with one certificate.
-  const bool generates_name =
-      value_of(merged, "cluster.seeds").starts_with("service:") || !value_of(merged, "IceSSL.CertFile").empty();
-  if (value_of(merged, "cluster.node-name").empty() && !generates_name) {
+  const bool generates_name = config::value_of(merged, "cluster.seeds").starts_with("service:") ||
+                              !config::value_of(merged, "IceSSL.CertFile").empty();
+  if (config::value_of(merged, "cluster.node-name").empty() && !generates_name) {
     return fail(errc::invalid_argument,
                 "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
   }
@@ -184,4 +185,4 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
 
 std::string receptionist_help(std::string_view program) { return help_of(program, declare_receptionist); }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -10,7 +10,7 @@
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -43,8 +43,8 @@ struct receptionist_command_line {
 /// and both override the files. The default log level is `warning`, or `error` for a query. Fails with
 /// `invalid_argument` if the node needs a name and has none, if a seed is not a single endpoint, or if a property is
 /// not `cluster.*`, `Ice*` or Muster.Log.Level.
-[[nodiscard]] result<property_map> merge_receptionist_properties(property_map from_files,
-                                                                 const receptionist_command_line& line);
+[[nodiscard]] result<config::property_map> merge_receptionist_properties(config::property_map from_files,
+                                                                         const receptionist_command_line& line);
 
 /// The output of --help, which ends with a line feed.
 [[nodiscard]] std::string receptionist_help(std::string_view program);
@@ -52,4 +52,4 @@ struct receptionist_command_line {
 /// Declares `muster receptionist`. Its options store their values in `line`.
 void declare_receptionist(verb_parser& verb, receptionist_command_line& line);
 
-}  // namespace muster::config
+}  // namespace muster::apps

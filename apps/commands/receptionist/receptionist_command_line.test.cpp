@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 using ::testing::ElementsAre;
@@ -39,7 +39,7 @@ TEST(receptionist_command_line, an_option_with_a_dot_in_its_name_is_a_property) 
 }
 
 TEST(receptionist_command_line, overrides_the_files) {
-  const property_map files{{"cluster.node-name", "F"}, {"cluster.seeds", "tcp -p 9"}, {"cluster.name", "shop"}};
+  const config::property_map files{{"cluster.node-name", "F"}, {"cluster.seeds", "tcp -p 9"}, {"cluster.name", "shop"}};
   const auto merged = merge_receptionist_properties(
       files, parse({"--name", "A", "--seed", "tcp -p 1", "--seed", "tcp -p 2", "--cluster.name=market"}));
   ASSERT_TRUE(merged) << merged.error().message;
@@ -86,4 +86,4 @@ TEST(receptionist_command_line, the_help_lists_commands_and_an_example) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::apps

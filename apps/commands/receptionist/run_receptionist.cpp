@@ -37,7 +37,7 @@ constexpr std::chrono::seconds output_drain_timeout{2};
 
 /// Merges the properties from three sources, each of which overrides the earlier ones: the file given with --config,
 /// the files listed in `Ice.Config`, and the command line.
-result<config::property_map> load_receptionist_properties(const config::receptionist_command_line& line) {
+result<config::property_map> load_receptionist_properties(const receptionist_command_line& line) {
   config::property_map properties;
   if (line.file) {
     auto file_properties = os::read_configuration(*line.file);
@@ -51,7 +51,7 @@ result<config::property_map> load_receptionist_properties(const config::receptio
   auto overrides = load_tool_properties("muster receptionist", line.properties);
   if (!overrides) return fail(std::move(overrides).error());
   for (auto& [name, value] : *overrides) properties.insert_or_assign(name, std::move(value));
-  return config::merge_receptionist_properties(std::move(properties), line);
+  return merge_receptionist_properties(std::move(properties), line);
 }
 
 bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
@@ -92,8 +92,8 @@ class first_question {
 
 /// Joins the cluster and feeds standard input to the `console` actor, which runs the user's commands. Returns when that
 /// actor has finished. The order of the local variables matters: each must outlive the later ones that use it.
-result<console_result> run_cluster_node(const config::property_map& properties,
-                                        const config::receptionist_command_line& line, event_log& log) {
+result<console_result> run_cluster_node(const config::property_map& properties, const receptionist_command_line& line,
+                                        event_log& log) {
   auto pool = os::actor_pool::make({});
   if (!pool) return fail(std::move(pool).error());
   auto out = console_output::open(
@@ -153,16 +153,16 @@ result<console_result> run_cluster_node(const config::property_map& properties,
 
 }  // namespace
 
-int run(const config::run_receptionist& command) {
+int run(const run_receptionist& command) {
   const auto fail_command = [](const error& cause) {
     print_error(receptionist_program, cause);
     return 1;
   };
-  const auto line = config::parse_receptionist_command_line(receptionist_program, command.arguments);
+  const auto line = parse_receptionist_command_line(receptionist_program, command.arguments);
   if (!line) return fail_command(line.error());
-  using action = config::receptionist_command_line::action;
+  using action = receptionist_command_line::action;
   switch (line->requested) {
-    case action::show_help: fmt::print("{}", config::receptionist_help(receptionist_program)); return 0;
+    case action::show_help: fmt::print("{}", receptionist_help(receptionist_program)); return 0;
     case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
     default: break;
   }
@@ -173,13 +173,13 @@ int run(const config::run_receptionist& command) {
   set_json_errors(line->writes_json);
   auto properties = load_receptionist_properties(*line);
   if (!properties) return fail_command(properties.error());
-  auto log_settings = config::read_log_settings(*properties);
+  auto log_settings = grid::daemon::read_log_settings(*properties);
   if (!log_settings) return fail_command(log_settings.error());
 
   // Block the signals before any thread starts, so that every thread inherits the signal mask.
   os::ignore_write_signals();
   if (!line->is_query()) os::block_signals({SIGINT, SIGTERM, SIGHUP});
-  const auto log = os::log::open(*log_settings);
+  const auto log = grid::daemon::log::open(*log_settings);
   if (!log) return fail_command(log.error());
   if (line->is_query()) {
     const auto answer = query_cluster(*line, *std::move(properties), **log);

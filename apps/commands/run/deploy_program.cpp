@@ -46,7 +46,7 @@ struct starting_point {
   std::string same_rollout{};  ///< the id of a running rollout that already deploys `wanted`
 };
 
-result<program_application> plan_deployment(const config::deploy_program& command, const program_template& program,
+result<program_application> plan_deployment(const deploy_program& command, const program_template& program,
                                             const grid_survey& found) {
   const auto line = command.keeps ? with_kept_options(command, found) : command;
   if (!line) return fail(line.error());
@@ -59,7 +59,7 @@ result<program_application> plan_deployment(const config::deploy_program& comman
 /// Detects that the command repeats a rolling update that is still running, and sets `start.same_rollout` if so. The
 /// command is a repeat if it would change nothing once that update has finished. Planning from the current state would
 /// not work, because the update may already have changed the ids and nodes of some copies.
-void recognise_retry(const config::deploy_program& command, const program_template& program, starting_point& start) {
+void recognise_retry(const deploy_program& command, const program_template& program, starting_point& start) {
   const auto& target = start.found.running_update;
   if (!target || !target->has_timing_of(strategy_for(command, start.found))) return;
   auto afterwards = start.found;
@@ -70,7 +70,7 @@ void recognise_retry(const config::deploy_program& command, const program_templa
   start.same_rollout = target->id;
 }
 
-result<void> prepare(const config::deploy_program& command, const program_template& program, starting_point& start) {
+result<void> prepare(const deploy_program& command, const program_template& program, starting_point& start) {
   auto found = survey_grid(*start.grid, command.name);
   if (!found) return fail(found.error());
   start.found = *std::move(found);
@@ -83,11 +83,11 @@ result<void> prepare(const config::deploy_program& command, const program_templa
 }
 
 /// Connects to the grid and plans the deployment. Retries for a few seconds, because the agent may still be starting.
-result<starting_point> await_grid(const config::deploy_program& command, const program_template& program) {
+result<starting_point> await_grid(const deploy_program& command, const program_template& program) {
   auto deadline = os::now() + agent_start_timeout;
   for (;; pause_between_polls()) {
     starting_point start{
-        std::make_unique<operate::api_client>(command.properties, ice::admin_client::purpose::for_writing)};
+        std::make_unique<operate::api_client>(command.properties, grid::ice::admin_client::purpose::for_writing)};
     const auto caller = start.grid->call("GET", {"caller"});
     if (caller) deadline = std::min(deadline, os::now() + agent_settle_timeout);
     auto outcome = caller ? prepare(command, program, start) : fail(caller.error());
@@ -109,7 +109,7 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
 
 /// Implements `--print`, which needs no grid if the command has a program and no `--keep`. Without a usable grid, the
 /// copies are placed on the nodes given with `--on`, or on this machine.
-result<void> print_descriptor(const config::deploy_program& command, const program_template& program) {
+result<void> print_descriptor(const deploy_program& command, const program_template& program) {
   starting_point start{std::make_unique<operate::api_client>(command.properties)};
   if (auto surveyed = prepare(command, program, start); !surveyed) {
     if (program.exe.empty() || command.keeps) return surveyed;
@@ -163,18 +163,19 @@ void print_held_copies(const operate::api_client& grid, const program_applicatio
   }
 }
 
-/// Removes the copies on nodes that are down or drained from `tally.troubles`, and returns their numbers.
+/// Removes the copies on nodes that are down or drained from `tally.failure_reasons`, and returns their numbers.
 std::vector<int> exclude_away_copies(const starting_point& start, copies_tally& tally) {
   std::vector<int> out;
   for (const auto& [number, name] : start.wanted.copies) {
     const auto node = std::ranges::find(start.found.nodes, name, &known_node::name);
-    if (node != start.found.nodes.end() && node->is_away && tally.troubles.erase(number) != 0) out.push_back(number);
+    if (node != start.found.nodes.end() && node->is_away && tally.failure_reasons.erase(number) != 0) {
+      out.push_back(number);
+    }
   }
   return out;
 }
 
-result<void> report_copies(const config::deploy_program& command, const starting_point& start,
-                           deployment_report& report) {
+result<void> report_copies(const deploy_program& command, const starting_point& start, deployment_report& report) {
   const auto& wanted = start.wanted;
   if (wanted.copies.empty()) {
     report.say(
@@ -187,7 +188,7 @@ result<void> report_copies(const config::deploy_program& command, const starting
   for (const auto deadline = os::now() + agent_settle_timeout;; pause_between_polls()) {
     tally = count_copies(*start.grid, wanted);
     if (tally) away = exclude_away_copies(start, *tally);
-    if ((tally && tally->troubles.empty()) || os::now() >= deadline) break;
+    if ((tally && tally->failure_reasons.empty()) || os::now() >= deadline) break;
   }
   if (!tally) return fail(tally.error());
   const auto asleep = tally->asleep.size();
@@ -202,8 +203,8 @@ result<void> report_copies(const config::deploy_program& command, const starting
   }
   print_check_warning(*start.grid, wanted.name);
   if (command.allows_down_nodes) print_held_copies(*start.grid, wanted);
-  if (!tally->troubles.empty()) {
-    return fail(errc::conflict, "the requested version stays deployed, but {}", tally->troubles.begin()->second);
+  if (!tally->failure_reasons.empty()) {
+    return fail(errc::conflict, "the requested version stays deployed, but {}", tally->failure_reasons.begin()->second);
   }
   if (away.size() < wanted.copies.size() || command.allows_down_nodes) return {};
   return fail(errc::conflict,
@@ -211,13 +212,13 @@ result<void> report_copies(const config::deploy_program& command, const starting
 }
 
 /// Whether the command sets the update strategy. A command that only changes the number of copies does not.
-bool sets_strategy(const config::deploy_program& command) { return command.keeps || !command.command.empty(); }
+bool sets_strategy(const deploy_program& command) { return command.keeps || !command.command.empty(); }
 
-bool changes_strategy(const config::deploy_program& command, const grid_survey& found) {
+bool changes_strategy(const deploy_program& command, const grid_survey& found) {
   return sets_strategy(command) && strategy_for(command, found) != found.strategy;
 }
 
-void report_changes(const config::deploy_program& command, const starting_point& start, deployment_report& report) {
+void report_changes(const deploy_program& command, const starting_point& start, deployment_report& report) {
   const auto& deployed = start.found.deployed;
   auto changes = changes_of_program(deployed.value_or(program_application{command.name}), start.wanted,
                                     /*shows_values=*/command.is_dry_run);
@@ -236,7 +237,7 @@ void report_changes(const config::deploy_program& command, const starting_point&
   if (changes.empty()) report.say("Nothing would change.\n");
 }
 
-operate::pairs policy_of(const config::deploy_program& command, const grid_survey& found) {
+operate::pairs policy_of(const deploy_program& command, const grid_survey& found) {
   const auto strategy = strategy_for(command, found);
   const bool stores_strategy = sets_strategy(command);
   // A new application gets no rollout. There, `rolling` waits for the servers, and protects any copies that nodes have
@@ -252,8 +253,7 @@ operate::pairs policy_of(const config::deploy_program& command, const grid_surve
 }
 
 /// Deploys the descriptor, and returns true if it was already deployed. Reconnects `start.grid` after a failover.
-result<bool> send_descriptor(const config::deploy_program& command, const program_template& program,
-                             starting_point& start) {
+result<bool> send_descriptor(const deploy_program& command, const program_template& program, starting_point& start) {
   const auto& grid = *start.grid;
   auto policy = policy_of(command, start.found);
   bool is_unchanged = false;
@@ -284,7 +284,7 @@ result<bool> send_descriptor(const config::deploy_program& command, const progra
   return is_unchanged;
 }
 
-result<void> deploy(const config::deploy_program& command, const program_template& program) {
+result<void> deploy(const deploy_program& command, const program_template& program) {
   auto start = await_grid(command, program);
   if (!start) return fail(start.error());
   const auto& wanted = start->wanted;
@@ -306,7 +306,8 @@ result<void> deploy(const config::deploy_program& command, const program_templat
     return {};
   }
   const operate::unreachable_servers unreachable{
-      [&](std::string_view list) { return start->grid->call("GET", {list}); }};
+      [&](auto list, const auto& selection) { return start->grid->call("GET", {list}, selection); },
+      {{"app", command.name}}};
   const auto deployed = send_descriptor(command, program, *start);
   if (deployed) {
     for (const auto& warning : unreachable.removal_warnings()) print_warning("muster run", warning);
@@ -330,7 +331,7 @@ result<void> deploy(const config::deploy_program& command, const program_templat
 
 }  // namespace
 
-int run(const config::deploy_program& command) {
+int run(const deploy_program& command) {
   if (command.user.empty() && !has_argument(command.properties, "IceGridAdmin.Password")) {
     warn_of_unused_among(
         command.properties, {"IceGridAdmin.Username"},

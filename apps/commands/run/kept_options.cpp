@@ -25,25 +25,24 @@ std::string from_literal(std::string_view text) {
 }
 
 /// The inverse of `template_of`: reconstructs the `muster run` options from a deployed program.
-config::deploy_program options_of(const program_application& deployed) {
+deploy_program options_of(const program_application& deployed) {
   const auto& program = deployed.program;
   const auto property = [&](std::string_view name) {
     const auto found = std::ranges::find(program.properties, name, &std::pair<std::string, std::string>::first);
     return found != program.properties.end() ? from_literal(found->second) : "";
   };
-  config::deploy_program out{
-      .name = deployed.name,
-      .command = {from_literal(program.exe)},
-      .port = static_cast<int>(config::parse_integer(property("Muster.Service.Port")).value_or(0)),
-      .check = property("Muster.Check.Implied") == "0" ? "none" : property("Muster.Check"),
-      .grace = property("Muster.Check.Grace"),
-      .environment_file = property(descriptor::environment_file_property),
-      .directory = from_literal(program.pwd),
-      .user = from_literal(program.user),
-      .stop_signal = property("Muster.StopSignal"),
-      .stop_timeout = program.deactivation_timeout.empty() ? "" : program.deactivation_timeout + "s",
-      .restarts_failing = property("Muster.Check.Restart") == "1",
-      .is_on_demand = program.activation == "on-demand"};
+  deploy_program out{.name = deployed.name,
+                     .command = {from_literal(program.exe)},
+                     .port = static_cast<int>(config::parse_integer(property("Muster.Service.Port")).value_or(0)),
+                     .check = property("Muster.Check.Implied") == "0" ? "none" : property("Muster.Check"),
+                     .grace = property("Muster.Check.Grace"),
+                     .environment_file = property(grid::catalog::descriptor::environment_file_property),
+                     .directory = from_literal(program.pwd),
+                     .user = from_literal(program.user),
+                     .stop_signal = property("Muster.StopSignal"),
+                     .stop_timeout = program.deactivation_timeout.empty() ? "" : program.deactivation_timeout + "s",
+                     .restarts_failing = property("Muster.Check.Restart") == "1",
+                     .is_on_demand = program.activation == "on-demand"};
   std::ranges::transform(program.options, std::back_inserter(out.command), from_literal);
   std::ranges::transform(program.environment, std::back_inserter(out.environment), from_literal);
   // Drop PORT, which `template_of` adds itself.
@@ -71,16 +70,16 @@ std::vector<std::string> merge_tags(std::vector<std::string> deployed, const std
 }
 
 /// Whether the program has the check that it would get without `--check`.
-bool has_default_check(config::deploy_program options) {
+bool has_default_check(deploy_program options) {
   const auto as_deployed = template_of(options);
   options.check.clear();
   return template_of(options) == as_deployed;
 }
 
 /// The options of the `deployed` program that `line` omits, and that `wanted` therefore lacks.
-std::vector<std::string> dropped_options(const config::deploy_program& line, const program_application& deployed,
+std::vector<std::string> dropped_options(const deploy_program& line, const program_application& deployed,
                                          const program_application& wanted) {
-  using options = config::deploy_program;
+  using options = deploy_program;
   const auto old = options_of(deployed);
   const auto next = options_of(wanted);
   std::vector<std::string> out;
@@ -120,7 +119,7 @@ std::vector<std::string> dropped_options(const config::deploy_program& line, con
 
 }  // namespace
 
-result<void> check_drops_nothing(const config::deploy_program& line, const program_application& wanted,
+result<void> check_drops_nothing(const deploy_program& line, const program_application& wanted,
                                  const grid_survey& found) {
   if (!found.deployed || line.command.empty() || line.keeps || line.replaces) return {};
   auto dropped = dropped_options(line, *found.deployed, wanted);
@@ -138,7 +137,7 @@ result<void> check_drops_nothing(const config::deploy_program& line, const progr
               line.name, fmt::join(dropped, ", "));
 }
 
-result<config::deploy_program> with_kept_options(config::deploy_program line, const grid_survey& found) {
+result<deploy_program> with_kept_options(deploy_program line, const grid_survey& found) {
   if (!found.deployed) return line;
   const auto old = options_of(*found.deployed);
   if (const auto again = template_of(old); !again || *again != found.deployed->program) {
@@ -153,7 +152,7 @@ result<config::deploy_program> with_kept_options(config::deploy_program line, co
         "--keep cannot change --port, because it cannot tell where the old port {} is used; give all options again",
         old.port);
   }
-  using options = config::deploy_program;
+  using options = deploy_program;
   for (const auto text : {&options::check, &options::grace, &options::environment_file, &options::directory,
                           &options::user, &options::stop_signal, &options::stop_timeout}) {
     if ((line.*text).empty()) line.*text = old.*text;
@@ -170,14 +169,14 @@ result<config::deploy_program> with_kept_options(config::deploy_program line, co
   return line;
 }
 
-catalog::update_strategy strategy_for(const config::deploy_program& line, const grid_survey& found) {
-  const auto base = line.keeps ? found.strategy : catalog::update_strategy{};
+grid::catalog::update_strategy strategy_for(const deploy_program& line, const grid_survey& found) {
+  const auto base = line.keeps ? found.strategy : grid::catalog::update_strategy{};
   return {.starts_first = line.starts_first || (base.starts_first && !line.stops_first),
           .delay = parse_duration(line.delay).value_or(base.delay),
           .stable_time = parse_duration(line.stable_time).value_or(base.stable_time)};
 }
 
-bool keeps_other_directory(const config::deploy_program& line, const program_template& typed,
+bool keeps_other_directory(const deploy_program& line, const program_template& typed,
                            const program_template& deployed) {
   if (!line.keeps || line.command.empty() || !line.directory.empty()) return false;
   const auto is_inside = [&](const std::string& path) { return path.starts_with(deployed.pwd + '/'); };

@@ -16,7 +16,7 @@ class dropped_settings : public ::testing::Test {
   /// Returns the refusal, or an empty string if the command has deployed the program.
   std::string run(const std::string& words) {
     const auto arguments = ("web " + words) | std::views::split(' ') | std::ranges::to<std::vector<std::string>>();
-    const auto typed = std::get<config::deploy_program>(config::parse_run(arguments).value());
+    const auto typed = std::get<deploy_program>(parse_run(arguments).value());
     const auto line = typed.keeps ? with_kept_options(typed, found_).value() : typed;
     const auto program = line.command.empty() ? program_template{} : template_of(line).value();
     auto wanted = plan_application(line, program, found_).value();

@@ -7,12 +7,12 @@
 namespace muster::apps {
 namespace {
 
-bool is_allowed(const config::deploy_program& wanted, const std::string& node) {
+bool is_allowed(const deploy_program& wanted, const std::string& node) {
   return wanted.nodes.empty() || std::ranges::count(wanted.nodes, node) != 0;
 }
 
-result<std::vector<known_node>> candidates_for(const config::deploy_program& wanted,
-                                               const std::vector<known_node>& nodes, const placed_copies& placed) {
+result<std::vector<known_node>> candidates_for(const deploy_program& wanted, const std::vector<known_node>& nodes,
+                                               const placed_copies& placed) {
   std::vector<known_node> out;
   for (const auto& name : wanted.nodes) {
     const auto found = std::ranges::find(nodes, name, &known_node::name);
@@ -21,27 +21,26 @@ result<std::vector<known_node>> candidates_for(const config::deploy_program& wan
     }
     const bool has_copy = std::ranges::count(placed, name, &placed_copies::value_type::second) != 0;
     if (found->is_away && has_copy) continue;  // the node keeps its copies, but gets no new ones
-    if (!found->obstacle.empty()) return fail(errc::unavailable, "--on: node '{}' {}", name, found->obstacle);
+    if (!found->blocker.empty()) return fail(errc::unavailable, "--on: node '{}' {}", name, found->blocker);
     out.push_back(*found);
   }
   if (wanted.nodes.empty()) {
-    std::ranges::copy_if(nodes, std::back_inserter(out), [](const known_node& one) { return one.obstacle.empty(); });
+    std::ranges::copy_if(nodes, std::back_inserter(out), [](const known_node& one) { return one.blocker.empty(); });
   }
   return out;
 }
 
-std::unexpected<error> no_candidate(const config::deploy_program& wanted, const std::vector<known_node>& nodes) {
+std::unexpected<error> no_candidate(const deploy_program& wanted, const std::vector<known_node>& nodes) {
   if (!wanted.nodes.empty()) {
     return fail(errc::unavailable,
                 "--on: each of these nodes is down or drained; choose others from `muster nodes list`");
   }
   if (nodes.empty()) return fail(errc::unavailable, "the grid has no node; start an agent with --run-programs");
-  return fail(errc::unavailable, "no node can run a program; for example, '{}' {}", nodes[0].name, nodes[0].obstacle);
+  return fail(errc::unavailable, "no node can run a program; for example, '{}' {}", nodes[0].name, nodes[0].blocker);
 }
 
 /// Chooses the numbers of the copies to deploy. It prefers existing copies that are on an allowed node and serving.
-std::set<int> choose_numbers(const config::deploy_program& wanted, const placed_copies& placed,
-                             const std::set<int>& serving) {
+std::set<int> choose_numbers(const deploy_program& wanted, const placed_copies& placed, const std::set<int>& serving) {
   std::vector<std::tuple<bool, bool, int>> best_first;
   for (const auto& [number, node] : placed) {
     best_first.emplace_back(!is_allowed(wanted, node), !serving.contains(number), number);
@@ -57,7 +56,7 @@ std::set<int> choose_numbers(const config::deploy_program& wanted, const placed_
 
 }  // namespace
 
-result<placed_copies> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
+result<placed_copies> place_copies(const deploy_program& wanted, bool has_fixed_port,
                                    const std::vector<known_node>& nodes, const placed_copies& placed,
                                    const std::set<int>& serving) {
   placed_copies out;

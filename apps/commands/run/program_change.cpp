@@ -19,7 +19,7 @@ json::object settings_of(const program_application& application) {
                                     {"stop timeout", &program.deactivation_timeout}}) {
     if (!value->empty()) out[name] = *value;
   }
-  if (!program.exe.empty()) out["arguments"] = api::texts_json(program.options);
+  if (!program.exe.empty()) out["arguments"] = grid::front_end::api::texts_json(program.options);
   for (const auto& variable : program.environment) {
     const auto equals = variable.find('=');
     out["variable " + variable.substr(0, equals)] = variable.substr(equals + 1);
@@ -29,7 +29,7 @@ json::object settings_of(const program_application& application) {
   return out;
 }
 
-json::object settings_of(const catalog::update_strategy& strategy) {
+json::object settings_of(const grid::catalog::update_strategy& strategy) {
   return {{"update order", strategy.starts_first ? "start-first" : "stop-first"},
           {"update delay", to_duration_text(strategy.delay)},
           {"stable time", to_duration_text(strategy.stable_time)}};
@@ -37,12 +37,13 @@ json::object settings_of(const catalog::update_strategy& strategy) {
 
 }  // namespace
 
-json::array changes_of_strategy(const catalog::update_strategy& before, const catalog::update_strategy& after) {
-  return api::changes_between(settings_of(before), settings_of(after));
+json::array changes_of_strategy(const grid::catalog::update_strategy& before,
+                                const grid::catalog::update_strategy& after) {
+  return grid::front_end::api::changes_between(settings_of(before), settings_of(after));
 }
 
 json::array changes_of_program(const program_application& before, const program_application& after, bool shows_values) {
-  auto changes = api::changes_between(settings_of(before), settings_of(after));
+  auto changes = grid::front_end::api::changes_between(settings_of(before), settings_of(after));
   for (auto& change : changes) {
     if (shows_values || !change.at("path").at(0).as_string().starts_with("variable ")) continue;
     for (const char* side : {"before", "after"}) {

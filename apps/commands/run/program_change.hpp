@@ -11,7 +11,7 @@ namespace muster::apps {
 /// of environment variables may be secrets, so they appear as `(hidden)` unless `shows_values` is set.
 [[nodiscard]] boost::json::array changes_of_program(const program_application& before, const program_application& after,
                                                     bool shows_values);
-[[nodiscard]] boost::json::array changes_of_strategy(const catalog::update_strategy& before,
-                                                     const catalog::update_strategy& after);
+[[nodiscard]] boost::json::array changes_of_strategy(const grid::catalog::update_strategy& before,
+                                                     const grid::catalog::update_strategy& after);
 
 }  // namespace muster::apps

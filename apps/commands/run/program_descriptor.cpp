@@ -16,7 +16,7 @@
 namespace muster::apps {
 namespace {
 
-using descriptor::run_description;
+using grid::catalog::descriptor::run_description;
 
 std::string as_xml(std::string_view text) {
   std::string out;
@@ -40,7 +40,7 @@ std::string server_text(const program_application& application) {
   // The variable precedes those of --env, but follows the PORT of --port. There, `--keep` in 0.9.0 preserves it too.
   auto& variables = program.environment;
   const auto position = variables.begin() + (program.has_fixed_port() && !variables.empty() ? 1 : 0);
-  if (application.has_own_user) variables.emplace(position, descriptor::own_user_variable);
+  if (application.has_own_user) variables.emplace(position, grid::catalog::descriptor::own_user_variable);
   std::string out = fmt::format(R"(      <server id="{}-${{copy}}")", application.name);
   for (const auto& [attribute, value] : {std::pair{"exe", &program.exe},
                                          {"pwd", &program.pwd},
@@ -121,7 +121,7 @@ std::optional<program_application> read_program_application(const std::string& n
   if (const auto* program = descriptor.at("server_templates").as_object().if_contains("program")) {
     out.program = read_program_template(*program);
   }
-  out.has_own_user = std::erase(out.program.environment, descriptor::own_user_variable) != 0;
+  out.has_own_user = std::erase(out.program.environment, grid::catalog::descriptor::own_user_variable) != 0;
   out.allowed_nodes = read_node_list(descriptor, "on");
   out.former_nodes = read_node_list(descriptor, "former");
   for (const auto& server : descriptor.at("servers").as_object()) {

@@ -13,7 +13,7 @@ bool uses_node(const program_application& program, const std::string& node) {
 result<void> check_takes_copies(const std::vector<known_node>& nodes, const std::string& name) {
   const auto node = std::ranges::find(nodes, name, &known_node::name);
   if (node == nodes.end()) return fail(errc::not_found, "there is no node '{}'; `muster nodes list` shows them", name);
-  if (!node->obstacle.empty()) return fail(errc::unavailable, "node '{}' {}", name, node->obstacle);
+  if (!node->blocker.empty()) return fail(errc::unavailable, "node '{}' {}", name, node->blocker);
   return {};
 }
 

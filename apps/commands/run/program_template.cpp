@@ -57,8 +57,8 @@ result<std::string> absolute_path(const std::string& path) {
   return out;
 }
 
-result<std::string> check_of(const config::deploy_program& wanted) {
-  const auto has_port = [](const std::string& text) { return descriptor::with_port(text, 1) != text; };
+result<std::string> check_of(const deploy_program& wanted) {
+  const auto has_port = [](const std::string& text) { return grid::catalog::descriptor::with_port(text, 1) != text; };
   const bool listens = wanted.is_on_demand || wanted.port != 0 || std::ranges::any_of(wanted.command, has_port) ||
                        std::ranges::any_of(wanted.environment, has_port);
   if (wanted.check == "none" && wanted.is_on_demand) {
@@ -74,30 +74,31 @@ result<std::string> check_of(const config::deploy_program& wanted) {
   if (wanted.check.empty() || wanted.check == "tcp") return "tcp:{port}";
   auto check = wanted.check.starts_with('/') ? "http://localhost:{port}" + wanted.check : wanted.check;
   if (check.starts_with("{port")) check.insert(0, check.contains('/') ? "http://localhost:" : "tcp:");
-  auto sample = descriptor::with_port(check, 1);
-  for (const auto& name : descriptor::port_names_in(check)) sample = descriptor::with_named_ports(sample, {{name, 1}});
-  if (check != "ice" && descriptor::parse_check_target(sample)) return check;
+  auto sample = grid::catalog::descriptor::with_port(check, 1);
+  for (const auto& name : grid::catalog::descriptor::port_names_in(check))
+    sample = grid::catalog::descriptor::with_named_ports(sample, {{name, 1}});
+  if (check != "ice" && grid::catalog::descriptor::parse_check_target(sample)) return check;
   return fail(errc::invalid_argument,
               "--check: expected a path such as /health, tcp, none, or a URL with {{port}} or {{port.NAME}}");
 }
 
-descriptor::port_names port_names_of(const config::deploy_program& wanted) {
-  auto out = descriptor::port_names_in(wanted.check);
+grid::catalog::descriptor::port_names port_names_of(const deploy_program& wanted) {
+  auto out = grid::catalog::descriptor::port_names_in(wanted.check);
   for (const auto* texts : {&wanted.command, &wanted.environment}) {
-    for (const auto& text : *texts) out.merge(descriptor::port_names_in(text));
+    for (const auto& text : *texts) out.merge(grid::catalog::descriptor::port_names_in(text));
   }
   return out;
 }
 
-result<std::string> stop_signal_of(const config::deploy_program& wanted) {
+result<std::string> stop_signal_of(const deploy_program& wanted) {
   if (wanted.stop_signal.empty()) return "";
-  const auto name = descriptor::read_stop_signal(wanted.stop_signal);
+  const auto name = grid::catalog::descriptor::read_stop_signal(wanted.stop_signal);
   return name ? name : fail(errc::invalid_argument, "--stop-signal: {}", name.error().message);
 }
 
 /// Converts the paths, the check and the signal to the form that a descriptor needs, and substitutes a fixed port for
 /// `{port}`.
-result<void> resolve_program(config::deploy_program& wanted) {
+result<void> resolve_program(deploy_program& wanted) {
   auto& program = wanted.command.front();
   // Leave a program name without a slash as it is. Each node looks it up in its own PATH.
   const auto path = program.contains('/') ? absolute_path(program) : program;
@@ -114,10 +115,10 @@ result<void> resolve_program(config::deploy_program& wanted) {
   wanted.check = *check;
   wanted.stop_signal = *signal;
   if (const auto port = static_cast<std::uint16_t>(wanted.port); port != 0) {
-    wanted.check = descriptor::with_port(wanted.check, port);
+    wanted.check = grid::catalog::descriptor::with_port(wanted.check, port);
     wanted.environment.insert(wanted.environment.begin(), "PORT={port}");
     for (auto* texts : {&wanted.command, &wanted.environment}) {
-      for (auto& text : *texts) text = descriptor::with_port(text, port);
+      for (auto& text : *texts) text = grid::catalog::descriptor::with_port(text, port);
     }
   }
   for (const auto& texts :
@@ -138,23 +139,24 @@ bool program_template::has_fixed_port() const {
 }
 
 bool program_template::has_named_ports() const {
-  return std::ranges::any_of(properties,
-                             [](const auto& entry) { return entry.first == descriptor::port_names_property; });
+  return std::ranges::any_of(
+      properties, [](const auto& entry) { return entry.first == grid::catalog::descriptor::port_names_property; });
 }
 
 bool program_template::has_environment_file() const {
-  return std::ranges::any_of(properties,
-                             [](const auto& entry) { return entry.first == descriptor::environment_file_property; });
+  return std::ranges::any_of(properties, [](const auto& entry) {
+    return entry.first == grid::catalog::descriptor::environment_file_property;
+  });
 }
 
-result<program_template> template_of(config::deploy_program wanted) {
+result<program_template> template_of(deploy_program wanted) {
   if (wanted.starts_first && wanted.port != 0) {
     return fail(errc::invalid_argument,
                 "--start-first and --port exclude each other, because two copies cannot share a port");
   }
   if (const auto resolved = resolve_program(wanted); !resolved) return fail(resolved.error());
   const auto more_ports = port_names_of(wanted);
-  if (const auto valid = descriptor::check_port_names(more_ports); !valid) return fail(valid.error());
+  if (const auto valid = grid::catalog::descriptor::check_port_names(more_ports); !valid) return fail(valid.error());
   program_template out{as_literal(wanted.command.front()), as_literal(wanted.directory),
                        wanted.is_on_demand ? "on-demand" : "always", as_literal(wanted.user)};
   if (const auto timeout = parse_duration(wanted.stop_timeout)) {
@@ -168,7 +170,7 @@ result<program_template> template_of(config::deploy_program wanted) {
   add_property("Muster.Ice", "0");
   add_property("Muster.Service.Name", wanted.name);
   add_property("Muster.Service.Port", wanted.port != 0 ? std::to_string(wanted.port) : "auto");
-  add_property(descriptor::port_names_property, fmt::to_string(fmt::join(more_ports, ",")));
+  add_property(grid::catalog::descriptor::port_names_property, fmt::to_string(fmt::join(more_ports, ",")));
   add_property("Muster.Check.Implied", wanted.check == "none" ? "0" : "");
   add_property("Muster.Service.Tags", fmt::to_string(fmt::join(wanted.tags, ",")));
   add_property("Muster.Service.OnDemand", wanted.is_on_demand ? "1" : "");
@@ -177,11 +179,11 @@ result<program_template> template_of(config::deploy_program wanted) {
   add_property("Muster.Check.Grace", wanted.grace);
   add_property("Muster.NeedsFreePort", wanted.port != 0 ? "1" : "");
   add_property("Muster.StopSignal", wanted.stop_signal);
-  add_property(descriptor::environment_file_property, wanted.environment_file);
+  add_property(grid::catalog::descriptor::environment_file_property, wanted.environment_file);
   return out;
 }
 
-result<void> check_only_scales(const config::deploy_program& wanted) {
+result<void> check_only_scales(const deploy_program& wanted) {
   if (wanted.keeps) return {};
   const auto texts = wanted.check + wanted.grace + wanted.directory + wanted.user + wanted.stop_signal +
                      wanted.stop_timeout + wanted.environment_file;

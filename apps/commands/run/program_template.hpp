@@ -29,10 +29,10 @@ struct program_template {
 
 /// Builds the template from a command line, which must include a program, and makes its paths absolute. Fails with
 /// `invalid_argument` if options conflict, or if a descriptor cannot represent a value.
-[[nodiscard]] result<program_template> template_of(config::deploy_program wanted);
+[[nodiscard]] result<program_template> template_of(deploy_program wanted);
 
 /// Checks a command line without a program. Fails with `invalid_argument` if it has an option that configures the
 /// program, unless it also has `--keep`.
-[[nodiscard]] result<void> check_only_scales(const config::deploy_program& wanted);
+[[nodiscard]] result<void> check_only_scales(const deploy_program& wanted);
 
 }  // namespace muster::apps

@@ -8,7 +8,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 constexpr const char* run_help =
@@ -176,4 +176,4 @@ result<run_command> parse_run(std::span<const std::string> arguments) {
   return parsed;
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -9,7 +9,7 @@
 #include "apps/common/show_text.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -53,4 +53,4 @@ using run_command = std::variant<show_text, deploy_program>;
 /// Declares `muster run`. Parsing sets `parsed` from the options before `--`; `parse_run` then adds the program.
 void declare_run(verb_parser& verb, run_command& parsed);
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -12,7 +12,7 @@ namespace {
 
 using operate::field;
 
-std::string obstacle_of(const boost::json::value& node) {
+std::string blocker_of(const boost::json::value& node) {
   if (const auto state = field(node, "state"); state != "up") return "is " + state;
   return field(node, "runs_programs") == "true"
              ? ""
@@ -77,7 +77,7 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
   if (!exists) return fail(exists.error());
   grid_survey found{.kept = {name}, .tag = "none"};
   for (const auto& node : nodes->as_array()) {
-    found.nodes.push_back({field(node, "name"), obstacle_of(node), node.at("servers").to_number<std::uint64_t>(),
+    found.nodes.push_back({field(node, "name"), blocker_of(node), node.at("servers").to_number<std::uint64_t>(),
                            /*is_away=*/field(node, "state") != "up"});
     if (!*exists) read_kept_copies(node, found.kept);
   }
@@ -85,7 +85,7 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
   return found;
 }
 
-result<program_application> plan_application(config::deploy_program command, const program_template& program,
+result<program_application> plan_application(deploy_program command, const program_template& program,
                                              const grid_survey& found) {
   const auto before = found.deployed.value_or(program_application{command.name});
   auto out = before;
@@ -136,7 +136,7 @@ result<copies_tally> count_copies(const operate::api_client& grid, const program
     } else if (one != instances.end() && field(*one, "idle") == "true" && field(*one, "starting") == "false") {
       tally.asleep.insert(number);
     } else {
-      tally.troubles[number] = fmt::format(
+      tally.failure_reasons[number] = fmt::format(
           "'{}' is not healthy: {}", id,
           one != instances.end() ? field(*one, "reason") : "it is not listed as an instance of the service");
     }

@@ -11,8 +11,8 @@ namespace muster::apps {
 namespace {
 
 /// Prints the certificate that was written to `folder`, or the error. Returns the exit status.
-int report_issue(std::string_view program, const result<os::issued_certificate>& issued, const std::string& folder,
-                 bool writes_json) {
+int report_issue(std::string_view program, const result<grid::daemon::issued_certificate>& issued,
+                 const std::string& folder, bool writes_json) {
   if (!issued) {
     print_error(program, issued.error());
     return 1;
@@ -23,8 +23,8 @@ int report_issue(std::string_view program, const result<os::issued_certificate>&
                   to_string(identity.role), identity.name, issued->last_day, fmt::join(issued->hosts, ", "),
                   identity.may_run_programs ? "" : " An agent with this certificate runs no programs.");
   print_result(writes_json,
-               {{"folder", api::to_json_text(folder)},
-                {"name", api::to_json_text(identity.name)},
+               {{"folder", grid::front_end::api::to_json_text(folder)},
+                {"name", grid::front_end::api::to_json_text(identity.name)},
                 {"role", to_string(identity.role)},
                 {"may_run_programs", identity.may_run_programs},
                 {"valid_until", issued->last_day},
@@ -35,40 +35,42 @@ int report_issue(std::string_view program, const result<os::issued_certificate>&
 
 }  // namespace
 
-int run(const config::make_authority& command) {
+int run(const make_authority& command) {
   const std::filesystem::path folder = command.folder;
-  if (const auto made = os::create_authority(folder, std::chrono::days{command.days}); !made) {
+  if (const auto made = grid::daemon::create_authority(folder, std::chrono::days{command.days}); !made) {
     print_error("muster tls authority", made.error());
     return 1;
   }
   const auto text = fmt::format(
       "Created a certificate authority (CA) in '{0}'. Keep {1} secret; no machine of the grid needs it.\n"
       "Next, for each machine: muster tls certificate NAME --ca {0} [--server] --host ADDRESS\n",
-      folder.string(), os::authority_key_file);
-  print_result(command.writes_json, {{"folder", api::to_json_text(command.folder)}, {"days", command.days}}, text);
+      folder.string(), grid::daemon::authority_key_file);
+  print_result(command.writes_json,
+               {{"folder", grid::front_end::api::to_json_text(command.folder)}, {"days", command.days}}, text);
   return 0;
 }
 
-int run(const config::make_certificate& command) {
-  const os::certificate_order order{
-      .identity = {command.name, command.is_for_server ? os::machine_role::server : os::machine_role::agent,
+int run(const make_certificate& command) {
+  const grid::daemon::certificate_order order{
+      .identity = {command.name,
+                   command.is_for_server ? grid::daemon::machine_role::server : grid::daemon::machine_role::agent,
                    /*may_run_programs=*/!command.forbids_programs},
       .hosts = command.hosts,
       .authority_folder = command.authority_folder,
       .folder = command.folder.empty() ? command.name : command.folder,
       .lifetime = std::chrono::days{command.days}};
-  return report_issue("muster tls certificate", os::issue_certificate(order), order.folder.string(),
+  return report_issue("muster tls certificate", grid::daemon::issue_certificate(order), order.folder.string(),
                       command.writes_json);
 }
 
-int run(const config::renew_certificate& command) {
-  const os::renewal_order order{
+int run(const renew_certificate& command) {
+  const grid::daemon::renewal_order order{
       .certificate = command.certificate,
       .signer_folder = command.old_authority_folder.empty() ? command.authority_folder : command.old_authority_folder,
       .authority_folder = command.authority_folder,
       .folder = command.folder,
       .lifetime = std::chrono::days{command.days}};
-  return report_issue("muster tls renew", os::renew_certificate(order), command.folder, command.writes_json);
+  return report_issue("muster tls renew", grid::daemon::renew_certificate(order), command.folder, command.writes_json);
 }
 
 }  // namespace muster::apps

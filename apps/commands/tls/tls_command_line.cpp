@@ -5,7 +5,7 @@
 #include "apps/common/program_arguments.hpp"
 #include "apps/tree/verb_parser.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 namespace {
 
 void add_days_option(verb_parser& verb, int& days) {
@@ -83,4 +83,4 @@ result<tls_command> parse_tls(std::span<const std::string> arguments) {
   return parse_verb("muster tls", declare_tls, arguments);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -8,7 +8,7 @@
 #include "apps/common/show_text.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -46,4 +46,4 @@ using tls_command = std::variant<show_text, make_authority, make_certificate, re
 /// Declares `muster tls` and its verbs. Parsing a verb sets `parsed`.
 void declare_tls(verb_parser& tls, tls_command& parsed);
 
-}  // namespace muster::config
+}  // namespace muster::apps

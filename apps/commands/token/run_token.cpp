@@ -10,7 +10,7 @@ namespace {
 
 /// Says on standard error what the command has done, because a mistyped verb is taken as a token's name. Each line
 /// begins with `#`, because a script may append standard error to the token file.
-void explain_new_token(const config::make_token& command) {
+void explain_new_token(const make_token& command) {
   fmt::print(stderr, "# Made a new token named '{}', with the right '{}'. {}\n", command.name, command.right,
              command.file.empty() ? "No grid accepts it yet." : "Its hash is now in the file.");
   if (!command.suggestion.empty()) {
@@ -22,14 +22,14 @@ void explain_new_token(const config::make_token& command) {
 
 }  // namespace
 
-int run(const config::make_token& command) {
-  const auto token = os::make_bearer_token();
-  const auto hash = os::hash_of_token(token);
+int run(const make_token& command) {
+  const auto token = grid::daemon::make_bearer_token();
+  const auto hash = grid::daemon::hash_of_token(token);
   const auto line = fmt::format("{} {} {}\n", command.name, command.right, hash);
   if (command.file.empty()) {
     explain_new_token(command);
     fmt::print(stderr, "# Add this to the file that Muster.Registry.Http.Tokens names:\n{}", line);
-  } else if (const auto appended = front_end::append_token_line(command.file, line); !appended) {
+  } else if (const auto appended = grid::front_end::append_token_line(command.file, line); !appended) {
     print_error("muster token", appended.error());
     return 1;
   } else if (::isatty(STDERR_FILENO) == 1) {

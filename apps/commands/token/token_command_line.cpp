@@ -6,7 +6,7 @@
 #include "apps/tree/verb_parser.hpp"
 #include "muster/base/ascii.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 void declare_token(verb_parser& verb, token_command& parsed) {
   declare_operate(verb, verb.keep<operate_command_line>());
@@ -43,4 +43,4 @@ result<token_command> parse_token(std::span<const std::string> arguments) {
   return parse_verb("muster token", declare_token, arguments);
 }
 
-}  // namespace muster::config
+}  // namespace muster::apps

@@ -7,7 +7,7 @@
 #include "apps/common/show_text.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::apps {
 
 class verb_parser;
 
@@ -28,4 +28,4 @@ using token_command = std::variant<show_text, make_token>;
 /// `parse_operate_command_line`.
 void declare_token(verb_parser& verb, token_command& parsed);
 
-}  // namespace muster::config
+}  // namespace muster::apps

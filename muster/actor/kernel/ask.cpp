@@ -17,9 +17,9 @@ request_ptr make_record(std::uint64_t number, instant now, const pending_ask::te
 
 std::uint64_t next_ask_number(kernel_state& kernel, const cell* asker) { return kernel.asks().next_number(asker); }
 
-pending_ask::pending_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted)
-    : endpoint{target && target->is_remote() ? ask_path(number) : std::string{}, actor_incarnation{number},
-               local_hash(actor_incarnation{number})},
+pending_ask::pending_ask(kernel_state& kernel, std::uint64_t number, ref_target_ptr target, const terms& wanted)
+    : ref_target{target && target->is_remote() ? ask_path(number) : std::string{}, actor_incarnation{number},
+                 local_hash(actor_incarnation{number})},
       kernel_{kernel},
       kernel_owner_{wanted.asker != nullptr && &wanted.asker->kernel() == &kernel ? nullptr : kernel.share()},
       target_{std::move(target)},
@@ -97,12 +97,12 @@ pending_ask::completion pending_ask::end() {
 }
 
 void pending_ask::fail_with(error cause, delivery_status status) {
-  const endpoint_ptr keep_alive{this};
+  const ref_target_ptr keep_alive{this};
   if (is_answer_queued_) return;
   if (const auto completing = end()) complete(with_delivery_status(std::move(cause), status));
 }
 
-void pending_ask::handle_terminated(const endpoint_ptr&) {
+void pending_ask::handle_terminated(const ref_target_ptr&) {
   // The ask fails once the target has stopped and no actor that could answer holds its `reply_to`. This function writes
   // `target_stopped_` and then reads `holders_`. `release_holder` writes `holders_` and then reads `target_stopped_`.
   // These operations are sequentially consistent, so at least one of the two functions sees both writes.
@@ -141,7 +141,7 @@ void pending_ask::end_without_answer() {
 }
 
 void pending_ask::handle_timer(std::uint64_t) {
-  const endpoint_ptr keep_alive{this};
+  const ref_target_ptr keep_alive{this};
   if (is_answer_queued_ && asker_ != nullptr) return;
   const auto completing = end();
   if (!completing) return;
@@ -152,7 +152,7 @@ void pending_ask::handle_timer(std::uint64_t) {
       status));
 }
 
-void pending_ask::add_watcher(const endpoint_ptr& watcher) {
+void pending_ask::add_watcher(const ref_target_ptr& watcher) {
   // `end` sets `has_ended_` and then reads `is_watched_`. This function does the reverse, so in a race at least one of
   // the two notifies the watcher.
   is_watched_ = true;
@@ -160,7 +160,7 @@ void pending_ask::add_watcher(const endpoint_ptr& watcher) {
   watchers_.add(watcher, *this);
 }
 
-void pending_ask::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
+void pending_ask::remove_watcher(const ref_target_ptr& watcher) { watchers_.remove(watcher); }
 
 tell_outcome pending_ask::refuse_late_answer(const message_type& type, on_refusal refusal_mode) {
   if (refusal_mode == on_refusal::dead_letter) {

@@ -29,7 +29,7 @@ namespace muster::actor_kernel {
 /// - The target has stopped, or is a singleton or an entity, and no copy of `reply_to` is left.
 ///
 /// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
-class pending_ask : public endpoint, public short_lived {
+class pending_ask : public ref_target, public short_lived {
  public:
   struct terms {
     duration timeout;
@@ -43,9 +43,9 @@ class pending_ask : public endpoint, public short_lived {
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return has_ended_.load(std::memory_order_acquire); }
-  void add_watcher(const endpoint_ptr& watcher) final;
-  void remove_watcher(const endpoint_ptr& watcher) final;
-  void handle_terminated(const endpoint_ptr& stopped) final;
+  void add_watcher(const ref_target_ptr& watcher) final;
+  void remove_watcher(const ref_target_ptr& watcher) final;
+  void handle_terminated(const ref_target_ptr& stopped) final;
   void handle_timer(std::uint64_t number) final;
   /// Queues a remote answer for decoding. From then on, an actor's ask cannot time out, however long the actor takes to
   /// decode the answer. An ask from outside an actor can still time out, because every thread that could decode the
@@ -67,14 +67,14 @@ class pending_ask : public endpoint, public short_lived {
   }
 
   /// The actor that was asked, or null if the request went to a null ref.
-  [[nodiscard]] const endpoint* target() const noexcept { return target_.get(); }
+  [[nodiscard]] const ref_target* target() const noexcept { return target_.get(); }
   /// The local actor that takes the target's messages now, or null. Do not call this under a lock.
-  [[nodiscard]] endpoint_ptr receiver() const { return target_ ? target_->mailbox_owner() : nullptr; }
+  [[nodiscard]] ref_target_ptr receiver() const { return target_ ? target_->mailbox_owner() : nullptr; }
   /// The actor that may be waiting for the answer, or null.
   [[nodiscard]] const cell* waiter() const noexcept { return asker_ != nullptr ? asker_ : caller_.get(); }
 
   // These functions count the holders of `reply_to`, because any holder may still answer. The holders are the local
-  // `reply_endpoint` and each node to which `reply_to` was sent.
+  // `reply_target` and each node to which `reply_to` was sent.
   void add_holder() noexcept { holders_.fetch_add(1); }
   void release_holder();
   /// Called when another node has dropped its `reply_to` without answering.
@@ -82,7 +82,7 @@ class pending_ask : public endpoint, public short_lived {
   /// Called when a message that contains this ask's `reply_to` could not be delivered to `to`.
   void handle_undelivered(const actor_address& to, const error& cause, delivery_status status);
   /// Records that `reply_to` has come back from another node and is being sent out again. The first send does not call
-  /// this function, because the ref then still points to the `reply_endpoint`.
+  /// this function, because the ref then still points to the `reply_target`.
   void handle_ref_sent() final { was_sent_again_ = true; }
   bool try_fail_ask(const error& cause) final {
     fail_with(cause);
@@ -91,7 +91,7 @@ class pending_ask : public endpoint, public short_lived {
   void refuse_call(const error& cause) final { fail_with(cause, delivery_status::not_delivered); }
 
  protected:
-  pending_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted);
+  pending_ask(kernel_state& kernel, std::uint64_t number, ref_target_ptr target, const terms& wanted);
 
   struct forget_ask {
     void operator()(pending_ask* ask) const noexcept;
@@ -117,7 +117,7 @@ class pending_ask : public endpoint, public short_lived {
 
   kernel_state& kernel_;
   const std::shared_ptr<kernel_state> kernel_owner_;  ///< null if `asker_` keeps the kernel alive
-  const endpoint_ptr target_;                         ///< null if the request went to a null ref
+  const ref_target_ptr target_;                       ///< null if the request went to a null ref
   const duration timeout_;
   const request_ptr record_;
   const timer_key timer_;
@@ -126,7 +126,7 @@ class pending_ask : public endpoint, public short_lived {
   const boost::intrusive_ptr<cell> caller_{asker_ == nullptr ? actor_here() : nullptr};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_answer_queued_{false};
-  std::atomic<std::int64_t> holders_{1};  ///< the holders of `reply_to`; at first only the local `reply_endpoint`
+  std::atomic<std::int64_t> holders_{1};  ///< the holders of `reply_to`; at first only the local `reply_target`
   std::atomic<bool> target_stopped_;
   std::atomic<bool> is_watching_{false};
   /// True if `reply_to` came back from another node and was sent out again. An undelivered message that contains
@@ -150,11 +150,11 @@ void forget_delivery_status(result<T>& answer) noexcept {
 template <typename Reply, typename Complete>
 class typed_ask final : public pending_ask {
  public:
-  typed_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted, Complete complete)
+  typed_ask(kernel_state& kernel, std::uint64_t number, ref_target_ptr target, const terms& wanted, Complete complete)
       : pending_ask{kernel, number, std::move(target), wanted}, complete_{std::move(complete)} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& answer, send_mode mode) {
+  static tell_outcome accept(ref_target& to, A&& answer, send_mode mode) {
     auto& self = static_cast<typed_ask&>(to);
     // `self` stays valid after `end`: the actor system drops its references, but the sender of the answer still holds
     // one.
@@ -182,26 +182,26 @@ class typed_ask final : public pending_ask {
 /// The object that `reply_to` points to. It forwards calls to the `pending_ask`, and is destroyed with the last local
 /// copy of `reply_to`.
 template <typename Reply, typename Ask>
-class reply_endpoint final : public endpoint, public short_lived {
+class reply_target final : public ref_target, public short_lived {
  public:
-  explicit reply_endpoint(boost::intrusive_ptr<Ask> pending)
-      : endpoint{/*path=*/{}, pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {}
-  reply_endpoint(const reply_endpoint&) = delete;
-  reply_endpoint& operator=(const reply_endpoint&) = delete;
-  ~reply_endpoint() override { ask_->release_holder(); }
+  explicit reply_target(boost::intrusive_ptr<Ask> pending)
+      : ref_target{/*path=*/{}, pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {}
+  reply_target(const reply_target&) = delete;
+  reply_target& operator=(const reply_target&) = delete;
+  ~reply_target() override { ask_->release_holder(); }
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& answer, send_mode mode) {
-    return Ask::accept(*static_cast<reply_endpoint&>(to).ask_, std::forward<A>(answer), mode);
+  static tell_outcome accept(ref_target& to, A&& answer, send_mode mode) {
+    return Ask::accept(*static_cast<reply_target&>(to).ask_, std::forward<A>(answer), mode);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    return select_acceptor<Reply, reply_endpoint>(type);
+    return select_acceptor<Reply, reply_target>(type);
   }
   [[nodiscard]] actor_node node() const override { return ask_->node(); }
   [[nodiscard]] const kernel_state& kernel() const noexcept override { return ask_->kernel(); }
   [[nodiscard]] bool is_stopped() const noexcept override { return ask_->is_stopped(); }
-  void add_watcher(const endpoint_ptr& watcher) override { ask_->add_watcher(watcher); }
-  void remove_watcher(const endpoint_ptr& watcher) override { ask_->remove_watcher(watcher); }
+  void add_watcher(const ref_target_ptr& watcher) override { ask_->add_watcher(watcher); }
+  void remove_watcher(const ref_target_ptr& watcher) override { ask_->remove_watcher(watcher); }
   void handle_ref_sent() override { ask_->add_holder(); }
   bool try_fail_ask(const error& cause) override {
     ask_->fail_with(cause);
@@ -238,10 +238,10 @@ void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& 
                                      refs::target(target),
                                      {timeout, /*expires=*/is_call<Request>, depth, asker},
                                      std::forward<Complete>(complete)};
-  auto owner = endpoint::first_pointer(pending);
-  using reply_target = reply_endpoint<Reply, ask_type>;
-  const auto reply_to = refs::typed<Reply>(endpoint::first_pointer(new reply_target{std::move(owner)}),
-                                           &reply_target::template accept<Reply>);
+  auto owner = ref_target::first_pointer(pending);
+  using reply_to_target = reply_target<Reply, ask_type>;
+  const auto reply_to = refs::typed<Reply>(ref_target::first_pointer(new reply_to_target{std::move(owner)}),
+                                           &reply_to_target::template accept<Reply>);
   pending->begin();
   if (pending->is_stopped()) return;
   auto request = Request(std::forward<MakeRequest>(make_request)(reply_to));

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 #include "muster/actor/kernel/thread_counters.hpp"
 
 namespace muster::actor_kernel {
@@ -29,18 +29,6 @@ struct alignas(cache_line_bytes) ask_table::shard {
   /// for which it was set has already ended.
   timer_key alarm_key{no_alarm};
   bool is_closed{false};
-};
-
-/// Receives a shard's timer. It is an endpoint only because timers require one, and accepts no messages.
-class ask_table::alarm final : public stopped_target {
- public:
-  explicit alarm(ask_table& owner) : stopped_target{owner.kernel_.shared_from_this(), {}}, owner_{owner} {}
-
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type&) const noexcept override { return nullptr; }
-  void handle_timer(std::uint64_t number) override { owner_.handle_alarm(number); }
-
- private:
-  ask_table& owner_;
 };
 
 ask_table::ask_table(kernel_state& kernel)
@@ -85,7 +73,8 @@ void ask_table::remove(const pending_ask& ask) {
 void ask_table::set_alarm(shard& locked, const timer_key& key) {
   if (locked.alarm_key != no_alarm) kernel_.timers().cancel(locked.alarm_key);
   locked.alarm_key = std::min(key, no_alarm);
-  if (locked.alarm_key != no_alarm) kernel_.timers().add(key, new alarm{*this});
+  if (locked.alarm_key == no_alarm) return;
+  kernel_.timers().add(key, make_alarm(kernel_, [this, number = key.number] { handle_alarm(number); }));
 }
 
 // Handles one timeout per call. The next timeout gets a new entry in the timer queue even if it is already due, so that

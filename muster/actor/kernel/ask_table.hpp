@@ -49,7 +49,6 @@ class ask_table {
 
  private:
   struct shard;
-  class alarm;
 
   [[nodiscard]] guarded<shard>& shard_of(std::uint64_t number) const noexcept;
   void set_alarm(shard& locked, const timer_key& key);

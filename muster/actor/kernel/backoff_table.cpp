@@ -17,7 +17,7 @@ void backoff_table::set_local(cell& actor, bool waits) {
   if (const auto route = actor.kernel().route()) route->announce_backoff(actor.address(), waits);
 }
 
-bool backoff_table::has(const endpoint& target) const {
+bool backoff_table::has(const ref_target& target) const {
   const actor_address address{target.is_remote() ? target.node() : actor_node{}, target.path(), target.incarnation()};
   return actors_.with([&](const auto& listed) { return listed.contains(address); });
 }

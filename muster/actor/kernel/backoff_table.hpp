@@ -23,12 +23,12 @@ class backoff_table {
   [[nodiscard]] std::size_t size() const noexcept { return size_.load(std::memory_order_relaxed); }
   /// `actor` must not be null. For nearly every actor that is not listed, this reads one counter and takes no lock.
   [[nodiscard]] bool contains(const any_ref& actor) const {
-    const endpoint& target = *refs::target(actor);
+    const ref_target& target = *refs::target(actor);
     return counts_[target.incarnation().value() % counts_.size()].load(std::memory_order_relaxed) != 0 && has(target);
   }
 
  private:
-  [[nodiscard]] bool has(const endpoint& target) const;
+  [[nodiscard]] bool has(const ref_target& target) const;
 
   guarded<std::set<actor_address>> actors_;
   std::atomic<std::size_t> size_{0};

@@ -19,11 +19,11 @@ auto load_of(const busy_actor& entry) {
 std::vector<busy_actor> busiest_actors(kernel_state& kernel, std::size_t count_max) {
   std::vector<busy_actor> busiest;
   if (kernel.has_stopped()) return busiest;
-  const std::vector<running_handler> handlers = kernel.executor().thread_figures().handlers;
+  const std::vector<running_handler> handlers = kernel.executor().thread_metrics().handlers;
   kernel.for_each_actor([&](cell& actor) {
     const bool is_measured = actor.meter().shared() != nullptr;
     busy_actor entry{.actor = &actor,
-                     .queued_count = is_measured ? actor.measured_backlog() : actor.intake().queued_calls(),
+                     .queued_count = is_measured ? actor.measured_backlog() : actor.admission().queued_calls(),
                      .handled_count = actor.totals().handled_count(),
                      .handler_time = actor.totals().handler_time()};
     const auto running = std::ranges::find(handlers, entry.actor, &running_handler::actor);

@@ -5,12 +5,12 @@
 #include <optional>
 #include <vector>
 
-#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/executor_metrics.hpp"
 
 namespace muster::actor_kernel {
 
 struct busy_actor {
-  endpoint_ptr actor;
+  ref_target_ptr actor;
   std::optional<running_handler> running{};
   /// The number of queued messages. For an actor without metrics, only requests that declare a `reply` type are
   /// counted.

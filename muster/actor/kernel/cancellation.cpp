@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 
 namespace muster::actor_kernel {
 
@@ -17,7 +17,7 @@ class request_cancellation {
         timer_{deadline, kernel.next_unique_number()},
         link_{std::move(of_instance), forward_stop{source_}} {
     if (kernel.executor().now() >= deadline) source_.request_stop();
-    kernel.timers().add(timer_, new alarm{kernel_, source_});
+    kernel.timers().add(timer_, make_alarm(kernel, forward_stop{source_}));
   }
   request_cancellation(const request_cancellation&) = delete;
   request_cancellation& operator=(const request_cancellation&) = delete;
@@ -26,17 +26,6 @@ class request_cancellation {
   [[nodiscard]] std::stop_token token() const noexcept { return source_.get_token(); }
 
  private:
-  class alarm final : public stopped_target {
-   public:
-    alarm(std::shared_ptr<kernel_state> kernel, std::stop_source source)
-        : stopped_target{std::move(kernel), {}}, source_{std::move(source)} {}
-
-    [[nodiscard]] erased_acceptor find_acceptor(const message_type&) const noexcept override { return nullptr; }
-    void handle_timer(std::uint64_t) override { source_.request_stop(); }
-
-   private:
-    std::stop_source source_;
-  };
   struct forward_stop {
     std::stop_source source;
     // Use a copy, because a user's callback may end the request, and so destroy this object.

@@ -22,10 +22,10 @@ class timer_signal final : public envelope {
  public:
   explicit timer_signal(std::uint64_t number) noexcept : number_{number} {}
   void deliver(cell& to) override {
-    if (!to.life().try_end_backoff(number_)) to.instance().deliver_timer(number_);
+    if (!to.life().try_end_backoff(number_)) to.actor_object().deliver_timer(number_);
   }
   [[nodiscard]] bool overtakes(const cell& to) const noexcept override {
-    return to.instance().timer_overtakes(number_);
+    return to.actor_object().timer_overtakes(number_);
   }
 
  private:
@@ -59,17 +59,17 @@ turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noe
 }  // namespace
 
 cell::cell(init_args&& args)
-    : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
+    : ref_target{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
       runnable{turn_kind_of(args.options, args.tree_level)},
       kernel_{std::move(args.kernel)},
       executor_{kernel_->executor()},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
       tree_level_{args.tree_level},
       has_chosen_name_{!args.options.name.empty()},
-      intake_{*this, args.options, std::move(args.history), args.metrics},
+      admission_{*this, args.options, std::move(args.history), args.metrics},
       life_{*this,           std::move(args.parent),    args.options.on_failure,
             args.actor_type, std::move(args.run_lease), std::move(args.rules)},
-      instance_{*this, args.options.coroutines_max} {}
+      actor_object_{*this, args.options.coroutines_max} {}
 
 cell::~cell() = default;
 
@@ -77,8 +77,13 @@ cell::~cell() = default;
 
 actor_node cell::node() const { return kernel_->node(); }
 
+std::optional<wait_key> cell::backpressure() const {
+  if (admission_.has_room() || is_stopped()) return std::nullopt;
+  return wait_key{&kernel_->waits, wait_source(&admission_)};
+}
+
 std::string_view cell::measured_key() const noexcept {
-  if (const work_metrics* const metrics = intake_.meter().shared()) return metrics->name;
+  if (const work_metrics* const metrics = admission_.meter().shared()) return metrics->name;
   return life_.parent() != nullptr ? life_.parent()->measured_key() : std::string_view{};
 }
 
@@ -120,17 +125,17 @@ const trace_ptr& trace_here() noexcept {
 }
 
 ask_origin ask_origin::here() {
-  return running_actor != nullptr ? running_actor->intake().origin_of_asks() : ask_origin{};
+  return running_actor != nullptr ? running_actor->admission().origin_of_asks() : ask_origin{};
 }
 
 inline mailbox::push_result cell::enqueue(envelope& item) noexcept {
   if (!mailbox_.try_wake(item)) return mailbox_.push(item);
-  inbox_.put_next(std::unique_ptr<envelope>{&item}, instance_.used_coroutines());
+  inbox_.put_next(std::unique_ptr<envelope>{&item}, actor_object_.used_coroutines());
   return mailbox::push_result::wake;
 }
 
 void cell::signal(std::unique_ptr<envelope> item) {
-  if (is_decoding_here()) return inbox_.put_next(std::move(item), instance_.used_coroutines());
+  if (is_decoding_here()) return inbox_.put_next(std::move(item), actor_object_.used_coroutines());
   switch (enqueue(*item)) {
     case mailbox::push_result::queued: (void)item.release(); return;
     case mailbox::push_result::wake:
@@ -144,10 +149,10 @@ void cell::signal(std::unique_ptr<envelope> item) {
 tell_outcome cell::push(std::unique_ptr<envelope> item, send_mode mode) {
   if (mode.request != nullptr) {
     item->request = mode.request;
-    if (!intake_.try_enter(*mode.request)) return intake_.refuse_overloaded(*item);
+    if (!admission_.try_enter(*mode.request)) return admission_.refuse_overloaded(*item);
   }
   if (is_decoding_here()) {
-    inbox_.put_next(std::move(item), instance_.used_coroutines());
+    inbox_.put_next(std::move(item), actor_object_.used_coroutines());
     return tell_outcome::accepted;
   }
   if (const trace_ptr& trace = trace_here()) item->trace = trace;
@@ -157,7 +162,7 @@ tell_outcome cell::push(std::unique_ptr<envelope> item, send_mode mode) {
   const mailbox::push_result outcome = enqueue(*item);
   if (outcome == mailbox::push_result::closed) {
     meter().handle_left(*item, *this);
-    return intake_.refuse_stopped(*item->type(), mode.refusal);
+    return admission_.refuse_stopped(*item->type(), mode.refusal);
   }
   (void)item.release();
   if (outcome == mailbox::push_result::wake) may_run_inline ? executor_.execute_here(*this) : executor_.execute(*this);
@@ -165,8 +170,8 @@ tell_outcome cell::push(std::unique_ptr<envelope> item, send_mode mode) {
 }
 
 tell_outcome cell::offer(envelope& item) {
-  if (!intake_.take_place() && !item.has_credit()) return intake_.refuse_full(*item.type(), on_refusal::report);
-  if (item.request && !intake_.try_enter(*item.request)) return tell_outcome::overloaded;
+  if (!admission_.take_place() && !item.has_credit()) return admission_.refuse_full(*item.type(), on_refusal::report);
+  if (item.request && !admission_.try_enter(*item.request)) return tell_outcome::overloaded;
   meter().handle_entering(item, *this);
   const mailbox::push_result outcome = enqueue(item);
   if (outcome == mailbox::push_result::wake) executor_.execute(*this);
@@ -178,22 +183,22 @@ tell_outcome cell::offer(envelope& item) {
 tell_outcome cell::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& /*spare*/) {
   const tell_outcome outcome = offer(*message);
   if (outcome == tell_outcome::accepted) (void)message.release();
-  return outcome == tell_outcome::overloaded ? intake_.refuse_overloaded(*message) : outcome;
+  return outcome == tell_outcome::overloaded ? admission_.refuse_overloaded(*message) : outcome;
 }
 
 void cell::handle_stop(stop_when stop_mode) {
   life_.order_stop(stop_mode == stop_when::now ? stop_order::now : stop_order::drained);
 }
 
-void cell::handle_terminated(const endpoint_ptr& stopped) {
-  signal(make_signal(lane::in_order, [stopped](cell& watcher) { watcher.instance().deliver_terminated(stopped); }));
+void cell::handle_terminated(const ref_target_ptr& stopped) {
+  signal(make_signal(lane::in_order, [stopped](cell& watcher) { watcher.actor_object().deliver_terminated(stopped); }));
 }
 
 void cell::handle_timer(std::uint64_t number) { signal(std::make_unique<timer_signal>(number)); }
 
-void cell::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
+void cell::add_watcher(const ref_target_ptr& watcher) { watchers_.add(watcher, *this); }
 
-void cell::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
+void cell::remove_watcher(const ref_target_ptr& watcher) { watchers_.remove(watcher); }
 
 void cell::publish_unhandled(const message_type& type) {
   kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::unhandled);
@@ -217,7 +222,7 @@ void cell::run() noexcept {
         continue;
       }
     }
-    coroutine_set* const coroutines = instance_.used_coroutines();
+    coroutine_set* const coroutines = actor_object_.used_coroutines();
     envelope*& next = inbox_.next_link(coroutines);
     if (next == nullptr) next = mailbox_.take();
     if (next == nullptr) {
@@ -226,7 +231,7 @@ void cell::run() noexcept {
       if (mailbox_.try_go_idle()) return;
       // A closed mailbox here means that the shutdown has timed out (`life_driver::give_up`). Forget the children, so
       // that the actor stops without waiting for them.
-      if (mailbox_.closed()) instance_.children().clear();
+      if (mailbox_.closed()) actor_object_.children().clear();
       continue;
     }
     // If the next message may not be handled inside `tell`, yield. Skipping it would break the mailbox's order.
@@ -236,38 +241,38 @@ void cell::run() noexcept {
     if (is_brief()) executor_.hand_over();
     if (coroutines != nullptr && coroutines->try_hold_back(*next, *this)) continue;
     life_.handle(std::unique_ptr<envelope>{std::exchange(next, next->next)});
-    intake_.handle_progress();
+    admission_.handle_progress();
     if (on_drained_countdown_ == 0) continue;
     on_drained_countdown_ > 1 ? void(--on_drained_countdown_) : void(notify_drained());
   }
 }
 
 bool cell::may_run_on_sender() noexcept {
-  if (!life_.is_steady() || instance_.used_coroutines() != nullptr) return false;
+  if (!life_.is_steady() || actor_object_.used_coroutines() != nullptr) return false;
   const envelope* const next = inbox_.next_link(/*coroutines=*/nullptr);
   return next == nullptr || (next->type() != nullptr && next->type()->may_run_inline);
 }
 
 bool cell::notify_drained() noexcept {
-  if (instance_.holds_back()) return false;
+  if (actor_object_.holds_back()) return false;
   on_drained_countdown_ = 0;
   return life_.call_on_drained();
 }
 
 void undecoded_message::deliver(cell& to) { to.decode_in_turn(*this, to); }
 
-std::string cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept {
-  const envelope* const former_next = inbox_.next_link(instance_.used_coroutines());
+std::string cell::decode_in_turn(undecoded_message& message, ref_target& receiver) noexcept {
+  const envelope* const former_next = inbox_.next_link(actor_object_.used_coroutines());
   decoding_thread_.store(static_cast<const void*>(&running_actor), std::memory_order_relaxed);
   std::string failure = message.decode_for(receiver);
   decoding_thread_.store(nullptr, std::memory_order_relaxed);
-  envelope* const decoded = inbox_.next_link(instance_.used_coroutines());
+  envelope* const decoded = inbox_.next_link(actor_object_.used_coroutines());
   if (decoded == former_next || &receiver != this) return failure;
   decoded->outlives_instance = message.outlives_instance;
   decoded->request = message.request;
   decoded->trace = message.trace;
   decoded->queued_at = message.queued_at;
-  if (message.request) intake_.handle_decoded(*message.request);
+  if (message.request) admission_.handle_decoded(*message.request);
   return failure;
 }
 

@@ -11,10 +11,10 @@
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/kernel/actor_meter.hpp"
+#include "muster/actor/kernel/actor_object.hpp"
+#include "muster/actor/kernel/admission_control.hpp"
 #include "muster/actor/kernel/cell_list.hpp"
 #include "muster/actor/kernel/inbox.hpp"
-#include "muster/actor/kernel/instance.hpp"
-#include "muster/actor/kernel/intake.hpp"
 #include "muster/actor/kernel/lease.hpp"
 #include "muster/actor/kernel/life_driver.hpp"
 #include "muster/actor/kernel/mailbox.hpp"
@@ -38,13 +38,13 @@ template <typename Envelope, typename... Args>
 }
 
 /// The kernel's object for one actor: it owns the mailbox and runs the turns. Its parts in kernel/ do the rest:
-/// `life_driver` starts, restarts and stops the actor, `instance` owns the user's object, and `intake` admits messages.
-/// `typed_cell` adds what depends on the message type.
+/// `life_driver` starts, restarts and stops the actor, `actor_object` owns the user's object, and `admission_control`
+/// admits messages. `typed_cell` adds what depends on the message type.
 ///
 /// A *turn* is one call of `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time.
 /// The actor system keeps the cell alive until the actor has stopped, so the executor needs no reference of its own.
 /// The mailbox holds *envelopes*. Each contains a message or a *signal*: an internal notice, such as a stop request.
-class cell : public endpoint, public runnable, public short_lived {
+class cell : public ref_target, public runnable, public short_lived {
  public:
   enum class level : std::uint8_t {
     user,    ///< /user/...
@@ -67,18 +67,18 @@ class cell : public endpoint, public runnable, public short_lived {
 
   ~cell() override;
 
-  // The `endpoint` interface. Any thread may call these functions.
+  // The `ref_target` interface. Any thread may call these functions.
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return mailbox_.closed(); }
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
-  [[nodiscard]] endpoint_ptr mailbox_owner() final { return this; }
-  [[nodiscard]] bool has_room() const final { return intake_.has_room() || is_stopped(); }
+  [[nodiscard]] ref_target_ptr mailbox_owner() final { return this; }
+  [[nodiscard]] std::optional<wait_key> backpressure() const final;
   [[nodiscard]] std::string_view measured_key() const noexcept final;
-  void add_watcher(const endpoint_ptr& watcher) final;
-  void remove_watcher(const endpoint_ptr& watcher) final;
+  void add_watcher(const ref_target_ptr& watcher) final;
+  void remove_watcher(const ref_target_ptr& watcher) final;
   void handle_stop(stop_when stop_mode) final;
-  void handle_terminated(const endpoint_ptr& stopped) final;
+  void handle_terminated(const ref_target_ptr& stopped) final;
   void handle_timer(std::uint64_t number) final;
 
   /// Queues a signal, even if the mailbox is full. A closed mailbox drops the signal. Any thread may call this.
@@ -92,10 +92,10 @@ class cell : public endpoint, public runnable, public short_lived {
 
   [[nodiscard]] life_driver& life() noexcept { return life_; }
   [[nodiscard]] const life_driver& life() const noexcept { return life_; }
-  [[nodiscard]] actor_kernel::instance& instance() noexcept { return instance_; }
-  [[nodiscard]] const actor_kernel::instance& instance() const noexcept { return instance_; }
-  [[nodiscard]] actor_kernel::intake& intake() noexcept { return intake_; }
-  [[nodiscard]] actor_meter& meter() noexcept { return intake_.meter(); }
+  [[nodiscard]] actor_kernel::actor_object& actor_object() noexcept { return actor_object_; }
+  [[nodiscard]] const actor_kernel::actor_object& actor_object() const noexcept { return actor_object_; }
+  [[nodiscard]] actor_kernel::admission_control& admission() noexcept { return admission_; }
+  [[nodiscard]] actor_meter& meter() noexcept { return admission_.meter(); }
   [[nodiscard]] actor_totals& totals() noexcept { return totals_; }
   /// The number of queued messages, for an actor that has metrics. Any thread may call this.
   [[nodiscard]] std::uint64_t measured_backlog() const noexcept;
@@ -126,7 +126,7 @@ class cell : public endpoint, public runnable, public short_lived {
   }
   /// Decodes a remote message and sends it to `receiver`. If the receiver is this actor, the decoded message is handled
   /// next, so it keeps its place in the mailbox. Returns why decoding failed, or an empty string.
-  std::string decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept;
+  std::string decode_in_turn(undecoded_message& message, ref_target& receiver) noexcept;
 
  protected:
   explicit cell(init_args&& args);
@@ -134,16 +134,16 @@ class cell : public endpoint, public runnable, public short_lived {
   /// Queues a message. Any thread may call this. If the mailbox is full, the arguments are not moved from.
   template <typename Envelope, typename... Args>
   [[nodiscard]] tell_outcome post(const message_type& type, send_mode mode, Args&&... args) {
-    if (!intake_.take_place() && !is_decoding_here()) return intake_.refuse_full(type, mode.refusal);
+    if (!admission_.take_place() && !is_decoding_here()) return admission_.refuse_full(type, mode.refusal);
     return push(make_envelope<Envelope>(std::forward<Args>(args)...), mode);
   }
-  /// Queues a message that has been counted with `intake::take_place`.
+  /// Queues a message that has been counted with `admission_control::take_place`.
   [[nodiscard]] tell_outcome push(std::unique_ptr<envelope> item, send_mode mode);
   void publish_unhandled(const message_type& type);
 
  private:
   friend class cell_list;
-  friend class actor_kernel::instance;
+  friend class actor_kernel::actor_object;
   friend class life_driver;
 
   static constexpr std::uint32_t on_drained_messages_max = 1000;
@@ -179,7 +179,7 @@ class cell : public endpoint, public runnable, public short_lived {
 
   // Any thread may use these members.
   std::atomic<const void*> decoding_thread_{nullptr};  // set during `decode_in_turn`
-  actor_kernel::intake intake_;
+  actor_kernel::admission_control admission_;
 
   life_driver life_;
   // Used by the parent's turns or, for a top-level system actor, under the lock of the shutdown's progress.
@@ -191,7 +191,7 @@ class cell : public endpoint, public runnable, public short_lived {
   actor_totals totals_;
   inbox inbox_;
   work_context work_;
-  actor_kernel::instance instance_;
+  actor_kernel::actor_object actor_object_;
   std::uint32_t on_drained_countdown_{0};  // messages left until `on_drained` must be called; 0: not requested
 };
 

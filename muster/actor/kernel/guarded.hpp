@@ -12,10 +12,11 @@ namespace muster::actor_kernel {
 /// The kernel has these exceptions to the rule against a second lock. The inner calls never take the outer lock, so
 /// they cannot deadlock. Code outside the kernel may hold a lock of its own while it calls the kernel.
 /// - Under the lock of a shard, `ask_table` calls `timer_queue`, or locks the shards after it.
+/// - Under its lock, `wait_table` calls `timer_queue`.
 /// - Under its lock, `timer_queue` calls `actor_executor::wake_at`.
 /// - Under its lock, `dead_letters::publish` calls `kernel_state::node` and `log_relay::write`, which calls
 ///   `actor_executor::execute`.
-/// - Under the lock of the shutdown's progress, `kernel_state` calls its `directory`.
+/// - Under the lock of the shutdown's progress, `kernel_state` calls its `actor_table`.
 template <typename T>
 class guarded {
  public:
@@ -31,7 +32,7 @@ class guarded {
   }
 
  private:
-  mutable std::mutex mutex_;
+  mutable std::mutex mutex_;  // tidy: allow, because only `with` can reach the value
   T value_{};
 };
 

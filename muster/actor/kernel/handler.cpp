@@ -4,7 +4,7 @@
 
 namespace muster::actor_kernel {
 
-error unanswerable(const endpoint& target, const message_type& request) {
+error unanswerable(const ref_target& target, const message_type& request) {
   if (target.is_stopped()) return to_result(tell_outcome::stopped, target).error();
   return {errc::incompatible, fmt::format("{} accepts '{}' but cannot answer it; derive the actor from "
                                           "muster::actor_of, or make its function return the reply",

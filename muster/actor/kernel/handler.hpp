@@ -81,7 +81,7 @@ struct answer_sender {
 
   void send(result<Reply> outcome) const {
     const auto counted = outcome ? request_outcome::handled : request_outcome::error;
-    deliver(std::move(outcome), handler_cell->intake().handle_answered(counted));
+    deliver(std::move(outcome), handler_cell->admission().handle_answered(counted));
   }
   /// Unlike `send`, this records nothing in the actor, so any thread may call it.
   void deliver(result<Reply> outcome, [[maybe_unused]] duration queued_time) const {
@@ -102,7 +102,7 @@ struct answer_sender {
   void send_when_done(const awaitable<T>& work) const {
     auto* const state = work.state().get();
     if (state->is_promise) {
-      const duration queued_time = handler_cell->intake().handle_answered(request_outcome::handled);
+      const duration queued_time = handler_cell->admission().handle_answered(request_outcome::handled);
       return state->when_fulfilled(
           [*this, state, queued_time] { deliver(to_reply(*std::move(state->outcome)), queued_time); });
     }
@@ -111,7 +111,7 @@ struct answer_sender {
       if (state->exception) {
         state->is_exception_seen = true;
         answer_with_exception(*handler_cell, reply_to, state->exception);
-        return handler_cell->instance().coroutines().handle_exception(state->exception);
+        return handler_cell->actor_object().coroutines().handle_exception(state->exception);
       }
       send(to_reply(state->take_outcome()));
     });
@@ -184,7 +184,9 @@ void dispatch(Handler& handler, actor_context<M>& self, A message) {  // NOLINT(
   if constexpr (is_variant<A>) {
     std::visit([&](auto& content) { dispatch(handler, self, std::move(content)); }, message);
   } else if constexpr (is_call<A>) {
-    if (!self.kernel_cell().intake().admit_call(message.time, type_of<decltype(A::content)>, message.reply_to)) return;
+    if (!self.kernel_cell().admission().admit_call(message.time, type_of<decltype(A::content)>, message.reply_to)) {
+      return;
+    }
     handle_and_answer<answer_type<decltype(A::content)>>(handler, self, std::move(message.content),
                                                          std::move(message.reply_to));
   } else if constexpr (names_reply<A>) {

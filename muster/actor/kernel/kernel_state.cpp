@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/executor_metrics.hpp"
 #include "muster/actor/kernel/user_exception.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/base/refused.hpp"
@@ -22,7 +22,7 @@ kernel_state::kernel_state(options settings, actor_executor& runs_on)
                      .log_window = options_.dead_letter_window}},
       timers_{std::make_shared<timer_queue>(runs_on)},
       instruments_{runs_on.clock_for_senders(), options_.hooks, overload_log{*this}},
-      numbers_{/*is_parallel=*/runs_on.thread_figures().shared.threads_max > 1} {
+      numbers_{/*is_parallel=*/runs_on.thread_metrics().shared.threads_max > 1} {
   set_node(options_.node);
 }
 
@@ -54,18 +54,18 @@ void kernel_state::set_route(std::shared_ptr<remote_route> route) {
   route_.with([&](auto& current) { current.swap(route); });
 }
 
-// --- the directory ---
+// --- the actor table ---
 
 result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
-  using enum directory::add_outcome;
-  std::vector<directory::callback> observers;
+  using enum actor_table::add_outcome;
+  std::vector<actor_table::callback> observers;
   const auto add_system_actor = [&](shutdown_progress& locked) {
-    const auto outcome = directory_.add(added_cell, observers);
+    const auto outcome = actor_table_.add(added_cell, observers);
     if (outcome == added) locked.system_actors.push_back(*added_cell);
     return outcome;
   };
   const auto outcome = added_cell->tree_level() == cell::level::system ? progress_.with(add_system_actor)
-                                                                       : directory_.add(added_cell, observers);
+                                                                       : actor_table_.add(added_cell, observers);
   if (outcome == not_admitted) {
     return fail(errc::unavailable, "the actor system '{}' is stopping and accepts no new actors", options_.name);
   }
@@ -74,14 +74,14 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
   return {};
 }
 
-void kernel_state::remove(const cell& stopped) { directory_.remove(stopped); }
+void kernel_state::remove(const cell& stopped) { actor_table_.remove(stopped); }
 
 void kernel_state::handle_ended(cell& stopped) {
   if (stopped.tree_level() == cell::level::child) return;
   if (stopped.tree_level() == cell::level::user) {
-    // A shutdown sets the flag and then reads the directory. This does the reverse, so one of the two sees that the
+    // A shutdown sets the flag and then reads the actor table. This does the reverse, so one of the two sees that the
     // last user actor has ended.
-    directory_.handle_user_actor_ended(stopped);
+    actor_table_.handle_user_actor_ended(stopped);
     if (!awaits_user_actors_) return;
   }
   apply(progress_.with([&](shutdown_progress& locked) {
@@ -100,11 +100,11 @@ void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
   mounts_.with([&](auto& mounts) { mounts.emplace_back(std::move(prefix), std::move(handler)); });
 }
 
-endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarnation) const {
+ref_target_ptr kernel_state::find(std::string_view path, actor_incarnation incarnation) const {
   if (path.starts_with(ask_path_prefix)) {
     if (auto ask = asks_.find(incarnation.value()); ask && ask->path() == path) return ask;
   }
-  if (incarnation != any_incarnation) return directory_.find(path, incarnation);
+  if (incarnation != any_incarnation) return actor_table_.find(path, incarnation);
   const auto mounted = mounts_.with([&](const auto& mounts) {
     const auto found = std::ranges::find_if(mounts, [&](const auto& each) { return path.starts_with(each.first); });
     return found != mounts.end() ? std::optional{std::pair{found->first.size(), found->second.lock()}} : std::nullopt;
@@ -114,11 +114,11 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
   return handler ? handler->find(path.substr(prefix_length)) : nullptr;
 }
 
-endpoint_ptr kernel_state::find(std::string_view path) const { return directory_.find(path, any_incarnation); }
+ref_target_ptr kernel_state::find(std::string_view path) const { return actor_table_.find(path, any_incarnation); }
 
-std::size_t kernel_state::actor_count() const { return directory_.size(); }
+std::size_t kernel_state::actor_count() const { return actor_table_.size(); }
 
-void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const { directory_.for_each(visit); }
+void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const { actor_table_.for_each(visit); }
 
 // --- shutdown ---
 
@@ -144,18 +144,19 @@ bool kernel_state::try_end(shutdown_progress& locked, phase ended) {
   locked.current_phase = phase{static_cast<std::uint8_t>(std::to_underlying(ended) + 1)};
   if (locked.current_phase < phase::stopping_user) return true;
   awaits_user_actors_ = true;
-  directory_.admit_only(locked.current_phase == phase::stopped ? directory::admits::none : directory::admits::children);
+  actor_table_.admit_only(locked.current_phase == phase::stopped ? actor_table::admits::none
+                                                                 : actor_table::admits::children);
   return true;
 }
 
 kernel_state::shutdown_effects kernel_state::advance_shutdown(shutdown_progress& locked) {
-  if (locked.current_phase == phase::stopping_user && !directory_.has_user_actors()) {
+  if (locked.current_phase == phase::stopping_user && !actor_table_.has_user_actors()) {
     try_end(locked, phase::stopping_user);
     return {.targets = {}, .finishes_sends = true};
   }
   if (locked.current_phase != phase::stopping_system) return {};
   if (locked.system_actors.empty()) {
-    if (directory_.has_user_actors()) return {};  // wait for user actors that did not stop in time
+    if (actor_table_.has_user_actors()) return {};  // wait for user actors that did not stop in time
     return {.targets = {}, .is_finished = try_end(locked, phase::stopping_system)};
   }
   // Stop the newest system actor first, because it may depend on older ones.
@@ -178,11 +179,12 @@ void kernel_state::apply(const shutdown_effects& next) {
 }
 
 std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors(placed_actors placed) const {
-  return directory_.all([&](const cell& actor) {
+  return actor_table_.all([&](const cell& actor) {
     if (!actor.path().starts_with("/user/") || (placed == placed_actors::left_out && actor.life().is_leased())) {
       return false;
     }
-    return actor.is_busy() || actor.instance().used_coroutines() != nullptr || actor.life().has_postponed_messages();
+    return actor.is_busy() || actor.actor_object().used_coroutines() != nullptr ||
+           actor.life().has_postponed_messages();
   });
 }
 
@@ -266,7 +268,7 @@ void kernel_state::stop_user_actors(const stop_schedule& times) {
   for (const auto& active : active_user_actors(placed_actors::left_out)) active->life().stop_when_stalled(times);
   apply(progress_.with([&](shutdown_progress& locked) {
     if (!try_end(locked, phase::leaving)) return shutdown_effects{};
-    auto targets = directory_.all([](const cell& actor) { return actor.tree_level() == cell::level::user; });
+    auto targets = actor_table_.all([](const cell& actor) { return actor.tree_level() == cell::level::user; });
     return targets.empty() ? advance_shutdown(locked) : shutdown_effects{.targets = std::move(targets)};
   }));
 }
@@ -316,7 +318,7 @@ void kernel_state::stop_draining() {
     try_end(locked, phase::leaving);
     try_end(locked, phase::finishing_sends);
     const std::string_view path_prefix = locked.current_phase == phase::stopping_user ? "/user/" : "/";
-    return shutdown_effects{directory_.all([&](const cell& actor) { return actor.path().starts_with(path_prefix); }),
+    return shutdown_effects{actor_table_.all([&](const cell& actor) { return actor.path().starts_with(path_prefix); }),
                             stop_when::now};
   }));
 }
@@ -340,8 +342,8 @@ void kernel_state::give_up(duration timeout) {
             .with("message",
                   "these actors did not stop within the shutdown timeout, so their queued messages are dropped; look "
                   "for a blocked handler"));
-  // Read the directory again, because it has admitted children until now.
-  for (const auto& target : directory_.all([](const cell&) { return true; })) target->life().give_up();
+  // Read the actor table again, because it has admitted children until now.
+  for (const auto& target : actor_table_.all([](const cell&) { return true; })) target->life().give_up();
   finish();
 }
 

@@ -16,11 +16,11 @@
 
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/executor.hpp"
+#include "muster/actor/kernel/actor_table.hpp"
 #include "muster/actor/kernel/ask.hpp"
 #include "muster/actor/kernel/ask_table.hpp"
 #include "muster/actor/kernel/backoff_table.hpp"
 #include "muster/actor/kernel/cell.hpp"
-#include "muster/actor/kernel/directory.hpp"
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/instruments.hpp"
 #include "muster/actor/kernel/log_relay.hpp"
@@ -29,6 +29,7 @@
 #include "muster/actor/kernel/owed_answers.hpp"
 #include "muster/actor/kernel/process_state.hpp"
 #include "muster/actor/kernel/timer_queue.hpp"
+#include "muster/actor/kernel/wait_table.hpp"
 #include "muster/actor/kernel/work_drain.hpp"
 #include "muster/actor/remote.hpp"
 #include "muster/base/event.hpp"
@@ -39,7 +40,7 @@ class actor_system;
 
 namespace muster::actor_kernel {
 
-/// The state that all actors of an actor system share: the directory of actors by path, timers, dead letters and the
+/// The state that all actors of an actor system share: the table of actors by path, timers, dead letters and the
 /// progress of the shutdown. Any thread may use it. Refs to the actors keep this object alive after shutdown, but it
 /// then no longer uses the executor or the log.
 class kernel_state : public std::enable_shared_from_this<kernel_state> {
@@ -90,22 +91,22 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Fails with `unavailable` for a top-level actor once the shutdown begins to stop actors, and for a child actor once
   /// the shutdown has ended.
   [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
-  /// Frees the cell's path and drops the directory's reference to it.
+  /// Frees the cell's path and drops the actor table's reference to it.
   void remove(const cell& stopped);
   /// Called when an actor has stopped and its watchers were notified. If a shutdown is in progress, starts its next
   /// step.
   void handle_ended(cell& stopped);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
-  /// Lets `handler` supply the endpoints for all paths that begin with `prefix`. For example, with the prefix
+  /// Lets `handler` supply the ref targets for all paths that begin with `prefix`. For example, with the prefix
   /// "/system/entities/cart/", `find("/system/entities/cart/42", any_incarnation)` returns `handler`'s `find("42")`.
   /// A search for a specific incarnation ignores mounts.
   void add_mount(std::string prefix, std::weak_ptr<mount> handler);
   /// The live actor or ask with this path and incarnation, or null. `any_incarnation` matches any actor at the path. If
   /// a handler from `add_mount` is responsible for the address, that handler supplies the result.
-  [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
+  [[nodiscard]] ref_target_ptr find(std::string_view path, actor_incarnation incarnation) const;
   /// The actor that is currently at that path, or null.
-  [[nodiscard]] endpoint_ptr find(std::string_view path) const;
+  [[nodiscard]] ref_target_ptr find(std::string_view path) const;
   [[nodiscard]] std::size_t actor_count() const;
   /// Calls `visit` for each actor, without holding a lock. If actors start or stop meanwhile, some actors may be missed
   /// or visited twice.
@@ -123,7 +124,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   std::atomic<std::size_t> drainers{0};
   actor_kernel::owed_answers owed_answers;
 
-  backoff_table backoffs;  ///< the actors that routers pass over
+  backoff_table backoffs;   ///< the actors that routers pass over
+  wait_table waits{*this};  ///< the senders that wait for room, and the asks that wait for an actor
 
   /// Adds a step to the phase `preparing`. The step that was added last runs first.
   void add_step(std::function<void()> step);
@@ -203,7 +205,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     bool is_finished{false};
   };
 
-  /// Enters the next phase if the current one is `ended`. Also tells the directory which new actors that phase admits.
+  /// Enters the next phase if the current one is `ended`. Also tells the actor table which new actors that phase
+  /// admits.
   bool try_end(shutdown_progress& locked, phase ended);
   /// Runs the steps and begins to leave, unless another call has done so or is doing so.
   void prepare_and_leave(std::optional<duration> timeout = {});
@@ -237,7 +240,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::weak_ptr<kernel_state> pointer;
   };
   std::array<thread_share, thread_slots_max> shares_;  // by `this_thread_slot`
-  directory directory_;
+  actor_table actor_table_;
   guarded<shutdown_progress> progress_;
   // True from the phase `stopping_user` on. Until then, a user actor that ends need not take the lock of `progress_`.
   std::atomic<bool> awaits_user_actors_{false};

@@ -33,6 +33,12 @@ duration time_for_stalled_work(const stop_schedule& times, instant now) {
   return std::max({times.stall_deadline - now, times.stall_time / 4, duration{std::chrono::milliseconds{1}}});
 }
 
+/// False if no child is left that could wait for anything. A parent often stops on its last child's last message, just
+/// before it learns that this child has ended, and should not pay for a timer then.
+bool may_still_wait(const cell_list& children) {
+  return !children.empty() && (*children.begin() != children.newest() || !children.newest()->is_stopped());
+}
+
 /// Makes a running shutdown fail, because the actor has had no chance to make its last writes.
 void report_lost_writes(const cell& actor) {
   actor.shared_kernel()->handle_cut_off();
@@ -40,14 +46,14 @@ void report_lost_writes(const cell& actor) {
 }
 
 void schedule_stall_check(cell& actor, const stop_schedule& times) {
-  if (!actor.instance().has_open_coroutines()) return;
+  if (!actor.actor_object().has_open_coroutines()) return;
   const auto check = [times](cell& checked) {
-    instance& current = checked.instance();
+    actor_object& current = checked.actor_object();
     const bool has_stalled = current.has_open_coroutines() && current.coroutines().has_stalled(times, checked.now());
     has_stalled ? checked.life().handle_order(stop_order::without_waiting) : schedule_stall_check(checked, times);
   };
-  actor.instance().set_timer(time_for_stalled_work(times, actor.now()), /*period=*/duration{0},
-                             make_signal(lane::overtakes, check));
+  actor.actor_object().set_timer(time_for_stalled_work(times, actor.now()), /*period=*/duration{0},
+                                 make_signal(lane::overtakes, check));
 }
 
 }  // namespace
@@ -66,7 +72,7 @@ life_driver::life_driver(cell& owner, boost::intrusive_ptr<cell> parent, const s
 life_driver::~life_driver() = default;
 
 bool life_driver::is_superseded() const noexcept {
-  return parent_ && (parent_->instance().generation() != parent_generation_ || parent_->life().is_superseded());
+  return parent_ && (parent_->actor_object().generation() != parent_generation_ || parent_->life().is_superseded());
 }
 
 bool life_driver::has_lost_lease() const { return lease_ && lease_->has_expired(owner_.executor()); }
@@ -76,10 +82,10 @@ bool life_driver::has_lost_lease() const { return lease_ && lease_->has_expired(
 void life_driver::order_stop(stop_order order) {
   // For an immediate stop, set the flag and also queue a signal, because the flag alone would not wake an idle actor.
   if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
-  owner_.instance().cancellation().handle_order(order);
+  owner_.actor_object().cancellation().handle_order(order);
   // The order waits behind a handler that awaits a promise, so start that promise's limit now. A shutdown has its own.
   const auto limit_handler = [this](cell& actor) {
-    if (cycle_.is_open() && actor.instance().holds_back() && !actor.kernel().is_shutting_down()) limit_drain();
+    if (cycle_.is_open() && actor.actor_object().holds_back() && !actor.kernel().is_shutting_down()) limit_drain();
   };
   if (order == stop_order::drained) owner_.signal(make_signal(lane::overtakes, limit_handler));
   // A graceful stop lets a restart complete, so that the queued messages are handled. It does not wait for a backoff.
@@ -95,20 +101,21 @@ void life_driver::stop_when_stalled(const stop_schedule& times) {
 
 void life_driver::give_up() {
   must_stop_now_.store(true, std::memory_order_relaxed);
-  owner_.instance().cancellation().handle_order(stop_order::now);
+  owner_.actor_object().cancellation().handle_order(stop_order::now);
   auto [waiting, was_idle] = owner_.mailbox_.close();
   while (waiting != nullptr) {
     const std::unique_ptr<envelope> item{std::exchange(waiting, waiting->next)};
     if (item->type() == nullptr) continue;
-    owner_.intake().handle_left(*item);
-    owner_.intake().reject_leftover(*item);
+    owner_.admission().handle_left(*item);
+    owner_.admission().reject_leftover(*item);
   }
+  owner_.admission().wake_all_senders();
   // Wake an idle actor so that it stops. A busy actor notices the closed mailbox after its current message.
   if (was_idle) owner_.executor().execute(owner_);
 }
 
 void life_driver::handle_order(stop_order order) {
-  instance& current = owner_.instance();
+  actor_object& current = owner_.actor_object();
   // Pass only an urgent stop on to the children now. In a graceful stop, `clean_up` stops them later, because this
   // actor's coroutines may still need them. The blocking calls of `on_stop` always run.
   if (order > std::max(cycle_.order, stop_order::overdue) && cycle_.stage != life_stage::finishing) {
@@ -125,28 +132,28 @@ void life_driver::limit_drain() {
   const stop_schedule times = owner_.shared_kernel()->stop_times();
   const auto give_up_on_stalled = [this, times, is_draining = !cycle_.is_open()](cell& actor) {
     if (is_draining) cycle_ = cycle_.after(stop_order::overdue);
-    report_lost_work(actor.instance().fail_stalled_promises(times));
+    report_lost_work(actor.actor_object().fail_stalled_promises(times));
   };
   // The timer repeats, because the remaining coroutines may create more promises.
-  owner_.instance().set_timer(time_for_stalled_work(times, owner_.now()),
-                              /*period=*/time_for_stalled_work(times, times.stall_deadline),
-                              make_signal(lane::overtakes, give_up_on_stalled));
+  owner_.actor_object().set_timer(time_for_stalled_work(times, owner_.now()),
+                                  /*period=*/time_for_stalled_work(times, times.stall_deadline),
+                                  make_signal(lane::overtakes, give_up_on_stalled));
 }
 
 bool life_driver::has_open_work() const noexcept {
-  const instance& current = owner_.instance();
+  const actor_object& current = owner_.actor_object();
   return current.has_open_coroutines() || (current.has_open_callbacks() && cycle_.order < stop_order::overdue);
 }
 
 bool life_driver::needs_messages() const noexcept {
-  return cycle_.takes_messages() && cycle_.order == stop_order::drained && owner_.instance().has_open_promises();
+  return cycle_.takes_messages() && cycle_.order == stop_order::drained && owner_.actor_object().has_open_promises();
 }
 
 void life_driver::advance_drain() noexcept {
   if (cycle_.takes_messages() && !has_open_work() && owner_.on_drained_countdown_ != 0) owner_.notify_drained();
   if (!has_open_work()) return apply(life_event::work_ends);
   // A timer that expired before the promise was created may be the one that fulfils it.
-  if (needs_messages()) owner_.inbox_.release(owner_.instance().used_coroutines());
+  if (needs_messages()) owner_.inbox_.release(owner_.actor_object().used_coroutines());
 }
 
 // --- the user's code ---
@@ -154,7 +161,7 @@ void life_driver::advance_drain() noexcept {
 [[gnu::always_inline]] inline void life_driver::reset_work() noexcept {
   work_context& work = owner_.work();
   if (work.run || work.trace || work.request) release_all(work);
-  work.generation = owner_.instance().generation();
+  work.generation = owner_.actor_object().generation();
   work.ask_depth = is_leased() ? 1 : 0;
 }
 
@@ -163,7 +170,7 @@ inline bool life_driver::is_interrupted(const message_type* operation, Function&
   const turn_watch::scope watched{owner_, *operation};
   try {
     function();
-    if (owner_.instance().used_coroutines() != nullptr) resume_coroutines(operation);
+    if (owner_.actor_object().used_coroutines() != nullptr) resume_coroutines(operation);
     return false;
   } catch (...) {
     return handle_failure(*operation, text_of(std::current_exception()));
@@ -188,7 +195,7 @@ void life_driver::recover(const message_type& operation) noexcept {
 }
 
 void life_driver::resume_coroutines(const message_type*& operation) {
-  instance& current = owner_.instance();
+  actor_object& current = owner_.actor_object();
   current.used_coroutines()->resume_woken(operation,
                                           [this] { return cycle_.is_ending() || must_stop_now() || has_lost_lease(); });
   current.end_idle_retired();
@@ -197,7 +204,7 @@ void life_driver::resume_coroutines(const message_type*& operation) {
 }
 
 bool life_driver::handle_failure(const message_type& operation, std::string_view cause) {
-  instance& current = owner_.instance();
+  actor_object& current = owner_.actor_object();
   const bool is_of_retired = cycle_.is_alive() && owner_.work().generation != current.generation();
   // A graceful stop waits for a restart, but not for a start that keeps failing.
   if (cycle_.stage == life_stage::loading && current.cancellation().has_order()) ++late_failed_starts_;
@@ -242,8 +249,8 @@ void life_driver::handle(std::unique_ptr<envelope> item) noexcept {
   if ((!cycle_.is_open() || handoff_hooks_) && try_set_aside(item)) return;
   const message_type* const type = item->type();
   if (type != nullptr) {
-    owner_.intake().handle_left(*item);
-    if (!owner_.intake().try_begin(*item)) return reset_work();
+    owner_.admission().handle_left(*item);
+    if (!owner_.admission().try_begin(*item)) return reset_work();
     if (handoff_hooks_) handoff_hooks_->handle_begun(owner_);
   }
   run_supervised(type != nullptr ? *type : signal_operation, [&] { item->deliver(owner_); });
@@ -261,13 +268,13 @@ bool life_driver::try_set_aside(std::unique_ptr<envelope>& item) noexcept {
   }
   const bool discards = is_stopping ? !may_renew() : cycle_.order != stop_order::none;
   if (item->type() != nullptr && (discards ? !handoff_hooks_ : try_fail_awaited_ask(*item))) {
-    owner_.intake().handle_left(*item);
-    owner_.intake().reject_leftover(*item);
+    owner_.admission().handle_left(*item);
+    owner_.admission().reject_leftover(*item);
     return true;
   }
   if (cycle_.stage == life_stage::backing_off && item->type() != nullptr) has_postponed_messages_ = true;
   owner_.inbox_.hold(std::move(item));
-  if (verdict == handoff_hooks::verdict::release) owner_.inbox_.release(owner_.instance().used_coroutines());
+  if (verdict == handoff_hooks::verdict::release) owner_.inbox_.release(owner_.actor_object().used_coroutines());
   if (discards && handoff_hooks_) discard_held();  // the hooks must get all messages in order
   return true;
 }
@@ -285,14 +292,14 @@ void life_driver::discard_held() noexcept {
   for (auto& held : owner_.inbox_.take_held()) {
     auto item = std::move(held);
     if (item->type() == nullptr) continue;  // drop internal signals without a dead letter
-    owner_.intake().handle_left(*item);
+    owner_.admission().handle_left(*item);
     if (handoff_hooks_ && !has_lost_lease()) handoff_hooks_->take_leftover(item);
-    if (item) owner_.intake().reject_leftover(*item);
+    if (item) owner_.admission().reject_leftover(*item);
   }
 }
 
 bool life_driver::call_on_drained() noexcept {
-  if (!cycle_.is_alive() || owner_.instance().object() == nullptr || has_lost_lease()) return false;
+  if (!cycle_.is_alive() || owner_.actor_object().object() == nullptr || has_lost_lease()) return false;
   run_supervised(drained_operation, [&] { owner_.call_on_drained(); });
   return true;
 }
@@ -303,9 +310,9 @@ life_driver::step life_driver::advance() noexcept {
   if (must_stop_now() || has_lost_lease()) apply(life_event::halt);
   if (cycle_.order != stop_order::none) advance_drain();
   if (cycle_.stage == life_stage::stop_due) begin_stop();
-  const cell_list& children = owner_.instance().children();
+  const cell_list& children = owner_.actor_object().children();
   if (cycle_.stage == life_stage::stopping && children.empty()) finish();
-  set_waiting_for_children(!cycle_.is_alive() && !children.empty());
+  set_waiting_for_children(!cycle_.is_alive() && may_still_wait(children));
   if (!children.empty()) return step::none;
   if (cycle_.stage == life_stage::finishing && try_end()) return step::ended;
   if (cycle_.stage != life_stage::starting) return step::none;
@@ -316,15 +323,16 @@ life_driver::step life_driver::advance() noexcept {
 void life_driver::set_waiting_for_children(bool waits) noexcept {
   if (waits == waits_for_children()) return;
   waits_for_children_ = waits;
-  if (!waits) return void(owner_.instance().cancel_timer(wait_cycle_timer_));
+  if (!waits) return void(owner_.actor_object().cancel_timer(wait_cycle_timer_));
+  owner_.admission().wake_all_senders();  // a descendant must not wait for room any longer
   // Search repeatedly, because a cycle can also be closed by an ask between two other actors.
   const auto search = [](const cell& actor) { break_wait_cycles(*actor.shared_kernel()); };
   wait_cycle_timer_ =
-      owner_.instance().set_timer(wait_cycle_interval, wait_cycle_interval, make_signal(lane::overtakes, search));
+      owner_.actor_object().set_timer(wait_cycle_interval, wait_cycle_interval, make_signal(lane::overtakes, search));
 }
 
 void life_driver::start() noexcept {
-  instance& current = owner_.instance();
+  actor_object& current = owner_.actor_object();
   apply(life_event::start);
   reset_work();
   run_supervised(start_operation, [&] {
@@ -333,12 +341,12 @@ void life_driver::start() noexcept {
   });
   if (!cycle_.is_alive()) return;
   has_postponed_messages_.store(false, std::memory_order_relaxed);
-  owner_.intake().handle_progress();  // the request that caused a restart no longer keeps the actor busy
+  owner_.admission().handle_progress();  // the request that caused a restart no longer keeps the actor busy
   owner_.inbox_.release(current.used_coroutines());
 }
 
 void life_driver::prepare_next_instance(life_event event) noexcept {
-  owner_.instance().next_generation();
+  owner_.actor_object().next_generation();
   if (event != life_event::retire) owner_.on_drained_countdown_ = 0;
   apply(event);
   if (cycle_.stage != life_stage::backing_off) return;
@@ -370,7 +378,7 @@ bool life_driver::try_wind_up() noexcept {
 void life_driver::begin_stop() noexcept {
   apply(life_event::begin_stop);
   set_waiting_for_children(false);  // `clean_up` cancels the timer, so `advance` must start it again
-  report_lost_work(owner_.instance().clean_up());
+  report_lost_work(owner_.actor_object().clean_up());
   if (handoff_hooks_) handoff_hooks_->handle_progress(owner_);
   if (backoff_timer_ != timer_key{}) owner_.shared_kernel()->timers().cancel(std::exchange(backoff_timer_, {}));
   if (!may_renew()) discard_held();
@@ -404,7 +412,7 @@ bool life_driver::may_renew() const {
 }
 
 void life_driver::finish() noexcept {
-  instance& current = owner_.instance();
+  actor_object& current = owner_.actor_object();
   set_waiting_for_children(false);
   apply(life_event::finish);
   if (current.object() != nullptr) {
@@ -424,10 +432,11 @@ bool life_driver::try_end() noexcept {
   }
 
   // Keep the cell alive until this function returns, because `kernel.remove` below may drop the last other reference.
-  const endpoint_ptr ended{&owner_};
+  const ref_target_ptr ended{&owner_};
   kernel_state& kernel = *owner_.shared_kernel();
   owner_.inbox_.close(owner_.mailbox_);
   discard_held();
+  owner_.admission().wake_all_senders();
   owner_.drop_factory();
   if (owner_.turns() == turn_kind::own_thread) owner_.executor().dismiss(owner_);  // ends the actor's own thread
   turn_watch::forget_actor();
@@ -435,7 +444,7 @@ bool life_driver::try_end() noexcept {
   owner_.watchers_.notify_ended(ended);
   if (parent_) {
     parent_->signal(make_signal(
-        lane::overtakes, [ended](cell& actor) { actor.instance().children().erase(static_cast<cell&>(*ended)); }));
+        lane::overtakes, [ended](cell& actor) { actor.actor_object().children().erase(static_cast<cell&>(*ended)); }));
   }
   kernel.handle_ended(owner_);
   return true;

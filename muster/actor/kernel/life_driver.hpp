@@ -4,11 +4,11 @@
 #include <memory>
 #include <string_view>
 
-#include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/actor_object.hpp"
 #include "muster/actor/kernel/handoff_hooks.hpp"
-#include "muster/actor/kernel/instance.hpp"
 #include "muster/actor/kernel/lease.hpp"
 #include "muster/actor/kernel/life_cycle.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/actor/kernel/stop_schedule.hpp"
 #include "muster/actor/kernel/supervisor.hpp"
 #include "muster/actor/kernel/timer_key.hpp"

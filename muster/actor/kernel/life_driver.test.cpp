@@ -126,6 +126,28 @@ TEST_F(life_rules, a_restart_does_not_stall_while_a_descendant_waits_for_room_in
   EXPECT_TRUE(parent_answers());
 }
 
+TEST_F(life_rules, a_restart_wakes_a_descendant_that_already_waits_for_room_behind_another_sender) {
+  const auto wait = [this](auto& self, const std::string&) {
+    when_room(self, parent_, 1h, [this](const result<void>& room) { note(room); });
+  };
+  const scripted::script parent = [this, wait](auto& self, const std::string& text) {
+    if (text == "<start>") descendant_ = self.template spawn<std::string>("", wait);
+    if (text != "fail later") return;
+    parent_.tell(std::string{"fills the mailbox"});
+    env_.system.spawn<std::string>("", wait).tell("go");
+    env_.advance(0ms);
+    descendant_.tell("go");
+    env_.advance(0ms);
+    throw std::runtime_error{"while both wait"};
+  };
+  spawn_options options = restarting();
+  options.mailbox.capacity = 1;
+  parent_ = env_.system.spawn<scripted>(options, parent);
+  parent_.tell(std::string{"fail later"});
+  env_.run();
+  EXPECT_EQ(notes_, (texts{"conflict", "ok"}));
+}
+
 TEST_F(life_rules, a_stop_does_not_hang_while_a_descendant_waits_for_a_promise_of_the_actor) {
   spawn_family(ask_parent(), {}, /*keeps_prices=*/true);
   tell(descendant_, {"go"});
@@ -133,6 +155,21 @@ TEST_F(life_rules, a_stop_does_not_hang_while_a_descendant_waits_for_a_promise_o
   env_.advance(1s);
   EXPECT_EQ(notes_, texts{"conflict"});
   EXPECT_TRUE(parent_.is_stopped());
+}
+
+TEST_F(life_rules, a_parent_that_stops_on_its_last_childs_last_message_sets_no_timer) {
+  const auto parent = env_.system.spawn<std::string>("", [this](auto& self, const std::string& text) {
+    if (text == "done") return self.stop();
+    descendant_ = self.template spawn<std::string>("", [above = self.self()](auto& child, const std::string&) {
+      above.tell("done");
+      child.stop();
+    });
+  });
+  tell(parent, {"start"});
+  const std::uint64_t first_number = env_.system.kernel()->next_unique_number();  // each timer takes a number
+  tell(descendant_, {"go"});
+  EXPECT_TRUE(parent.is_stopped());
+  EXPECT_EQ(env_.system.kernel()->next_unique_number(), first_number + 1);
 }
 
 TEST_F(life_rules, a_stop_does_not_hang_while_the_start_keeps_failing) {

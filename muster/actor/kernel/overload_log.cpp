@@ -1,25 +1,10 @@
 #include "muster/actor/kernel/overload_log.hpp"
 
 #include "muster/actor/kernel/kernel_state.hpp"
-#include "muster/actor/kernel/stopped_endpoint.hpp"
+#include "muster/actor/kernel/stopped_target.hpp"
 #include "muster/base/duration_text.hpp"
 
 namespace muster::actor_kernel {
-
-/// The target of the timer that checks whether an overload has ended. It is an endpoint only because timers require
-/// one, and accepts no messages.
-class overload_log::alarm final : public stopped_target {
- public:
-  alarm(overload_log& owner, receiver overloaded)
-      : stopped_target{owner.kernel_.shared_from_this(), {}}, owner_{owner}, overloaded_{std::move(overloaded)} {}
-
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type&) const noexcept override { return nullptr; }
-  void handle_timer(std::uint64_t) override { owner_.handle_alarm(overloaded_); }
-
- private:
-  overload_log& owner_;
-  const receiver overloaded_;
-};
 
 void overload_log::handle_refusal(std::string_view kind, std::string_view name, request_outcome reason) {
   const instant now = kernel_.instruments().clock();
@@ -42,7 +27,7 @@ void overload_log::handle_refusal(std::string_view kind, std::string_view name, 
 }
 
 void overload_log::set_alarm(receiver overloaded, instant last_refusal) {
-  const endpoint_ptr target{new alarm{*this, std::move(overloaded)}};
+  const auto target = make_alarm(kernel_, [this, overloaded = std::move(overloaded)] { handle_alarm(overloaded); });
   kernel_.timers().add({last_refusal + quiet_time, kernel_.next_unique_number()}, target);
 }
 

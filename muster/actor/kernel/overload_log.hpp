@@ -31,7 +31,6 @@ class overload_log {
   void handle_refusal(std::string_view kind, std::string_view name, request_outcome reason);
 
  private:
-  class alarm;
   using receiver = std::pair<std::string_view, std::string>;  // the receiver's kind and name
   struct overload {
     instant first_refusal;

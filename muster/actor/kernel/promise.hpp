@@ -55,12 +55,12 @@ class basic_promise : public eager_start {
   // The compiler passes the coroutine's parameters. For a member function or a lambda, the object comes first.
   template <typename M>
   explicit basic_promise(actor_context<M>& self, const auto&...)
-      : owner_{self.cell_in_turn()}, position_{owner_.instance().coroutines().add()} {}
+      : owner_{self.cell_in_turn()}, position_{owner_.actor_object().coroutines().add()} {}
   template <typename M>
   basic_promise(const auto& /*object*/, actor_context<M>& self, const auto&...) : basic_promise{self} {}
   basic_promise(const basic_promise&) = delete;
   basic_promise& operator=(const basic_promise&) = delete;
-  ~basic_promise() { owner_.instance().coroutines().remove(position_); }
+  ~basic_promise() { owner_.actor_object().coroutines().remove(position_); }
 
   [[nodiscard]] std::suspend_never final_suspend() const noexcept { return {}; }
 
@@ -96,7 +96,7 @@ class handler_promise : public basic_promise {
 
   void get_return_object() const noexcept {}
   void return_void() const noexcept {}
-  void unhandled_exception() const { owner_.instance().coroutines().handle_exception(std::current_exception()); }
+  void unhandled_exception() const { owner_.actor_object().coroutines().handle_exception(std::current_exception()); }
 };
 
 /// The promise of a *step*, a coroutine that returns an `awaitable`. Its exception goes to the coroutine that awaits

@@ -10,7 +10,7 @@ std::string_view declared_part(std::string_view type_name) noexcept {
   return type_name;
 }
 
-error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name, std::string_view cause) {
+error error_of(dead_letter_reason reason, const ref_target& to, std::string_view type_name, std::string_view cause) {
   switch (reason) {
     case dead_letter_reason::stopped: return to_result(tell_outcome::stopped, to).error();
     case dead_letter_reason::mailbox_full: return full_mailbox_error(to);
@@ -47,7 +47,7 @@ void record_refusal(cell& receiver, request_outcome reason) {
   receiver.shared_kernel()->instruments().handle_refusal(receiver.meter().shared(), receiver.path(), reason);
 }
 
-void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason) {
+void reject(kernel_state& kernel, ref_target& to, const envelope& item, dead_letter_reason reason) {
   kernel.dead_letter_sink().publish(refs::any(&to), *item.type(), reason);
   // A remote asker needs no notice of an expired request, because its own timer has already fired.
   if (!item.request || (item.request->origin && reason == dead_letter_reason::expired)) return;

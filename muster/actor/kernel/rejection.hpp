@@ -1,8 +1,8 @@
 #pragma once
 
 #include "muster/actor/dead_letters.hpp"
-#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/kernel/mailbox.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/actor/request_outcome.hpp"
 
 /// Functions that notify the sender of a request that it will get no answer. They may run the sender's code, so do not
@@ -14,7 +14,7 @@ namespace muster::actor_kernel {
 [[nodiscard]] std::string_view declared_part(std::string_view type_name) noexcept;
 
 /// The error of an ask whose request for `to` has become a dead letter. `cause` is the receiving node's explanation.
-[[nodiscard]] error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name,
+[[nodiscard]] error error_of(dead_letter_reason reason, const ref_target& to, std::string_view type_name,
                              std::string_view cause = {});
 
 /// The error for a cluster member whose release is too old for a link.
@@ -28,6 +28,6 @@ void record_refusal(cell& receiver, request_outcome reason);
 
 /// Turns an undeliverable message for `to` into a dead letter. If the message is a request, its ask fails with an error
 /// that is safe to retry.
-void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason);
+void reject(kernel_state& kernel, ref_target& to, const envelope& item, dead_letter_reason reason);
 
 }  // namespace muster::actor_kernel

@@ -14,7 +14,7 @@ void timer_queue::set_alarm(state& locked) {
   executor_.wake_at(locked.alarm, shared_from_this());
 }
 
-void timer_queue::add(const timer_key& key, endpoint_ptr target) {
+void timer_queue::add(const timer_key& key, ref_target_ptr target) {
   state_.with([&](state& locked) {
     if (locked.closed) return;
     // Try to insert at the end, which avoids a search: among timers with equal delays, the newest is due last.

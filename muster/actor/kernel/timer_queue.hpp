@@ -5,8 +5,8 @@
 
 #include "muster/actor/executor.hpp"
 #include "muster/actor/kernel/block_cache.hpp"
-#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/actor/kernel/timer_key.hpp"
 #include "muster/base/instant.hpp"
 
@@ -19,7 +19,7 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
   explicit timer_queue(actor_executor& runs_on) noexcept : runnable{turn_kind::system}, executor_{runs_on} {}
 
   /// `target->handle_timer(key.number)` is called once, at `key.due` or soon after.
-  void add(const timer_key& key, endpoint_ptr target);
+  void add(const timer_key& key, ref_target_ptr target);
   /// Cancels a timer. If the timer has already fired, its target may still get the `handle_timer` call, and must ignore
   /// it.
   void cancel(const timer_key& key);
@@ -29,8 +29,8 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
   void run() noexcept override;
 
  private:
-  using timer_map =
-      std::map<timer_key, endpoint_ptr, std::less<>, short_lived_allocator<std::pair<const timer_key, endpoint_ptr>>>;
+  using timer_map = std::map<timer_key, ref_target_ptr, std::less<>,
+                             short_lived_allocator<std::pair<const timer_key, ref_target_ptr>>>;
   struct state {
     timer_map timers;
     /// When the executor will next call `run`, or `instant_never`. It is never later than the earliest timer.

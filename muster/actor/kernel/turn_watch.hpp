@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/executor_metrics.hpp"
 #include "muster/actor/kernel/guarded.hpp"
 #include "muster/actor/kernel/process_state.hpp"
 #include "muster/base/event.hpp"

@@ -72,16 +72,16 @@ class slot_envelope final : public envelope {
 };
 
 /// Calls a function when the actor takes this envelope from its mailbox. The call is skipped if the actor has meanwhile
-/// stopped or restarted. `origin` comes from `instance::expect_callback`.
+/// stopped or restarted. `origin` comes from `actor_object::expect_callback`.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
   call_envelope(work_context origin, Function function) : origin_{std::move(origin)}, function_{std::move(function)} {}
   void deliver(cell& to) override {
-    if (to.instance().try_continue(origin_)) function_();
+    if (to.actor_object().try_continue(origin_)) function_();
   }
   /// A callback is accepted work, so a draining actor runs it. It still waits for coroutines, as a message does.
-  [[nodiscard]] bool overtakes(const cell& to) const noexcept override { return !to.instance().holds_back(); }
+  [[nodiscard]] bool overtakes(const cell& to) const noexcept override { return !to.actor_object().holds_back(); }
 
  private:
   const work_context origin_;
@@ -91,7 +91,7 @@ class call_envelope final : public envelope {
 /// Returns a function that any thread may call with the result of an ask. It calls `on_reply` in a turn of `asker`.
 template <typename Reply, typename OnReply>
 [[nodiscard]] auto answer_in_turn(cell& asker, OnReply on_reply) {
-  return [to = boost::intrusive_ptr<cell>{&asker}, origin = asker.instance().expect_callback(),
+  return [to = boost::intrusive_ptr<cell>{&asker}, origin = asker.actor_object().expect_callback(),
           on_reply = std::move(on_reply)](result<Reply> answer) mutable {
     auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
       std::invoke(on_reply, std::move(answer));
@@ -108,7 +108,7 @@ class typed_cell final : public cell {
       : cell{std::move(args)}, factory_{std::move(factory)}, context_{*this} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& message, send_mode mode) {
+  static tell_outcome accept(ref_target& to, A&& message, send_mode mode) {
     auto& self = static_cast<typed_cell&>(to);
     if constexpr (std::is_same_v<A, M>) {
       return self.template post<message_envelope<M>>(type_of<A>, mode, std::forward<A>(message));
@@ -117,10 +117,10 @@ class typed_cell final : public cell {
     }
   }
   template <typename A>
-  static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, send_mode mode) {
+  static tell_outcome accept_token(ref_target& to, slot_token<A>&& token, send_mode mode) {
     // Even a full mailbox takes the token. A slot has only one, and no later message may come to make up for its loss.
     auto& self = static_cast<typed_cell&>(to);
-    (void)self.intake().take_place();
+    (void)self.admission().take_place();
     return self.push(make_envelope<slot_envelope<M, A>>(std::move(token)), mode);
   }
 
@@ -150,14 +150,14 @@ class typed_cell final : public cell {
   }
 
   void make_instance() override {
-    instance().set_object({factory_->make().release(), [](void* made) { delete static_cast<actor<M>*>(made); }});
+    actor_object().set_object({factory_->make().release(), [](void* made) { delete static_cast<actor<M>*>(made); }});
     object().on_start(context_);
   }
   void call_on_stop() override { object().on_stop(context_); }
   void call_on_drained() override { object().on_drained(context_); }
   void call_on_terminated(terminated notice) override { object().on_terminated(context_, notice); }
   void drop_factory() noexcept override { factory_.reset(); }
-  [[nodiscard]] actor<M>& object() const noexcept { return *static_cast<actor<M>*>(instance().object()); }
+  [[nodiscard]] actor<M>& object() const noexcept { return *static_cast<actor<M>*>(actor_object().object()); }
 
   std::unique_ptr<instance_factory<M>> factory_;
   actor_context<M> context_;
@@ -186,8 +186,8 @@ timer_id start_periodic_timer(cell& owner, duration period, A message) {
   if (period <= duration{0}) {
     throw refused{{errc::invalid_argument, "the period of a repeating timer must be above zero"}};
   }
-  return owner.instance().set_timer(/*delay=*/period, period,
-                                    make_envelope<repeated_envelope<M, A>>(std::move(message)));
+  return owner.actor_object().set_timer(/*delay=*/period, period,
+                                        make_envelope<repeated_envelope<M, A>>(std::move(message)));
 }
 
 [[nodiscard]] spawn_location location_of_children(cell& parent);
@@ -197,9 +197,9 @@ timer_id start_periodic_timer(cell& owner, duration period, A message) {
 /// Adds the new actor to the actor system under its path, and starts it.
 [[nodiscard]] result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent);
 /// The part of `spawn_at` that does not depend on the message type, and so is compiled only once.
-[[nodiscard]] result<endpoint_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
-                                              std::string_view actor_type, bool can_restart,
-                                              const std::function<cell*(cell::init_args&&)>& make_cell);
+[[nodiscard]] result<ref_target_ptr> spawn_cell(const spawn_location& location, const spawn_options& options,
+                                                std::string_view actor_type, bool can_restart,
+                                                const std::function<cell*(cell::init_args&&)>& make_cell);
 
 template <typename M>
 result<actor_ref<M>> spawn_at(const spawn_location& location, const spawn_options& options, std::string_view actor_type,
@@ -356,7 +356,7 @@ void actor<M>::on_terminated(context& self, const terminated& notice) {
 
 template <typename M>
 actor_ref<M> actor_context<M>::self() const {
-  return actor_kernel::refs::typed<M>(actor_kernel::endpoint_ptr{&cell_},
+  return actor_kernel::refs::typed<M>(actor_kernel::ref_target_ptr{&cell_},
                                       &actor_kernel::typed_cell<M>::template accept<M>);
 }
 
@@ -389,7 +389,7 @@ duration actor_context<M>::time_left() const {
 
 template <typename M>
 std::stop_token actor_context<M>::get_stop_token() const {
-  return cell_in_turn().instance().cancellation().token_of(cell_);
+  return cell_in_turn().actor_object().cancellation().token_of(cell_);
 }
 
 template <typename M>
@@ -419,23 +419,23 @@ void actor_context<M>::stop(const any_ref& target, stop_when stop_mode) const {
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target) {
-  cell_in_turn().instance().watch(target, /*notification=*/nullptr);
+  cell_in_turn().actor_object().watch(target, /*notification=*/nullptr);
 }
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target, M notification) {
-  cell_in_turn().instance().watch(
+  cell_in_turn().actor_object().watch(
       target, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(notification)));
 }
 
 template <typename M>
 void actor_context<M>::unwatch(const any_ref& target) {
-  cell_in_turn().instance().unwatch(target);
+  cell_in_turn().actor_object().unwatch(target);
 }
 
 template <typename M>
 timer_id actor_context<M>::after(any_duration delay, M message) {
-  return cell_in_turn().instance().set_timer(
+  return cell_in_turn().actor_object().set_timer(
       delay, /*period=*/duration{0},
       actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
 }
@@ -455,7 +455,7 @@ timer_id actor_context<M>::every(any_duration period, A message) {
 
 template <typename M>
 bool actor_context<M>::cancel(timer_id id) {
-  return cell_in_turn().instance().cancel_timer(id);
+  return cell_in_turn().actor_object().cancel_timer(id);
 }
 
 template <typename M>

@@ -3,8 +3,8 @@
 #include <string>
 #include <string_view>
 
-#include "muster/actor/kernel/endpoint.hpp"
 #include "muster/actor/kernel/mailbox.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
 
@@ -28,7 +28,7 @@ class undecoded_message : public envelope {
   virtual void report_undelivered() const {}
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
   /// Returns why the content could not be read, or an empty string.
-  virtual std::string decode_for(endpoint& receiver) noexcept = 0;
+  virtual std::string decode_for(ref_target& receiver) noexcept = 0;
   /// Called when the encoded message has been forwarded to another node.
   virtual void handle_passed_on() noexcept = 0;
 };
@@ -36,9 +36,9 @@ class undecoded_message : public envelope {
 /// Marks this thread as decoding a message that was sent to `path`. A `reply_to` in the message records that path.
 class decoding_scope {
  public:
-  /// `receiver` is the endpoint at `*address` if the caller has already looked it up, and otherwise null. `deadline`
+  /// `receiver` is the ref target at `*address` if the caller has already looked it up, and otherwise null. `deadline`
   /// is that of the request, if the message is one.
-  explicit decoding_scope(std::string_view path, const actor_address* address = nullptr, endpoint* receiver = nullptr,
+  explicit decoding_scope(std::string_view path, const actor_address* address = nullptr, ref_target* receiver = nullptr,
                           instant arrival = instant_never, instant deadline = instant_never) noexcept;
   decoding_scope(const decoding_scope&) = delete;
   decoding_scope& operator=(const decoding_scope&) = delete;
@@ -46,7 +46,7 @@ class decoding_scope {
 
   /// Returns the receiver of the message that is being decoded, which saves a lookup of the actor. Returns null unless
   /// `address` is the very object that was passed to the constructor.
-  [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
+  [[nodiscard]] static ref_target* receiver_at(const actor_address& address) noexcept;
   /// When the message that is being decoded reached this node, or `instant_never` if that is unknown.
   [[nodiscard]] static instant arrival() noexcept;
   /// Records why the message that this thread is decoding cannot be read. Does nothing outside a `decoding_scope`.
@@ -59,13 +59,13 @@ class decoding_scope {
   const decoding_scope* const outer_;
   const std::string_view path_;
   const actor_address* const address_;
-  endpoint* const receiver_;
+  ref_target* const receiver_;
   const instant arrival_;
   const instant deadline_;
   mutable std::string failure_;
   /// Keeps the decoded `reply_to` alive. If a later member fails to decode, the asker must receive that error before
   /// the notice that its `reply_to` was dropped.
-  mutable endpoint_ptr reply_to_;
+  mutable ref_target_ptr reply_to_;
 };
 
 }  // namespace muster::actor_kernel

@@ -12,10 +12,10 @@ namespace {
 constexpr duration answer_time_max = std::chrono::seconds{1};
 
 /// For each actor, the actors that wait for its answers.
-using waiter_map = std::map<const endpoint*, std::set<const cell*>>;
+using waiter_map = std::map<const ref_target*, std::set<const cell*>>;
 
 /// Searches backwards from `start`, and returns true if `blocked` is among the actors that wait for it.
-bool is_awaited_by(const cell* start, const endpoint* blocked, const waiter_map& waiters) {
+bool is_awaited_by(const cell* start, const ref_target* blocked, const waiter_map& waiters) {
   std::set<const cell*> seen;
   for (std::vector<const cell*> open{start}; !open.empty();) {
     const cell* const next = open.back();
@@ -31,14 +31,14 @@ bool is_awaited_by(const cell* start, const endpoint* blocked, const waiter_map&
   return false;
 }
 
-error cycle_error(const endpoint& receiver) {
+error cycle_error(const ref_target& receiver) {
   return {errc::conflict, fmt::format("{} takes no messages now, because its stop or restart waits for the sender",
                                       receiver.address())};
 }
 
 }  // namespace
 
-result<void> check_may_wait(const cell* waiter, const endpoint_ptr& receiver) {
+result<void> check_may_wait(const cell* waiter, const ref_target_ptr& receiver) {
   if (waiter == nullptr || !receiver || !is_awaited_by(waiter, receiver->mailbox_owner().get(), {})) return {};
   return fail(cycle_error(*receiver));
 }
@@ -54,7 +54,7 @@ void break_wait_cycles(kernel_state& kernel) {
   waiter_map waiters;
   for (const auto& ask : asks) waiters[ask->receiver().get()].insert(ask->waiter());
   for (const auto& ask : asks) {
-    const endpoint_ptr receiver = ask->receiver();
+    const ref_target_ptr receiver = ask->receiver();
     if (!receiver || !static_cast<const cell&>(*receiver).life().waits_for_children()) continue;
     if (!is_awaited_by(ask->waiter(), receiver.get(), waiters)) continue;
     const bool is_withdrawn = ask->record().try_withdraw();

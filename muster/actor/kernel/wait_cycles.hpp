@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/base/instant.hpp"
 
 /// An actor that stops or restarts takes no messages until its children have stopped. So if a child waits for that
@@ -15,7 +15,7 @@ inline constexpr duration wait_cycle_interval = std::chrono::milliseconds{250};
 
 /// Fails with `conflict` if the stop or restart of `receiver` waits for `waiter`, because that is one of its
 /// descendants. Both may be null.
-[[nodiscard]] result<void> check_may_wait(const cell* waiter, const endpoint_ptr& receiver);
+[[nodiscard]] result<void> check_may_wait(const cell* waiter, const ref_target_ptr& receiver);
 
 /// Fails the open asks whose receiver waits for their asker through any chain of children and asks. A request that a
 /// handler has seen may still be answered by another actor, so its ask fails only once it is a second old. The search

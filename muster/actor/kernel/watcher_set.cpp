@@ -8,15 +8,15 @@
 namespace muster::actor_kernel {
 
 struct watcher_hash {
-  std::size_t operator()(const endpoint_ptr& watcher) const noexcept { return watcher->hash(); }
+  std::size_t operator()(const ref_target_ptr& watcher) const noexcept { return watcher->hash(); }
 };
 
-struct watcher_set::table : boost::unordered_flat_set<endpoint_ptr, watcher_hash> {};
+struct watcher_set::table : boost::unordered_flat_set<ref_target_ptr, watcher_hash> {};
 
 watcher_set::watcher_set() noexcept = default;
 watcher_set::~watcher_set() = default;
 
-void watcher_set::add(const endpoint_ptr& watcher, endpoint& watched) {
+void watcher_set::add(const ref_target_ptr& watcher, ref_target& watched) {
   const bool is_added = state_.with([&](state& locked) {
     if (locked.has_ended) return false;
     if (!locked.watchers && locked.only_watcher && locked.only_watcher != watcher) {
@@ -33,14 +33,14 @@ void watcher_set::add(const endpoint_ptr& watcher, endpoint& watched) {
   if (!is_added) watcher->handle_terminated(&watched);
 }
 
-void watcher_set::remove(const endpoint_ptr& watcher) {
+void watcher_set::remove(const ref_target_ptr& watcher) {
   state_.with([&](state& locked) {
     if (locked.only_watcher == watcher) locked.only_watcher.reset();
     if (locked.watchers) locked.watchers->erase(watcher);
   });
 }
 
-void watcher_set::notify_ended(const endpoint_ptr& watched) {
+void watcher_set::notify_ended(const ref_target_ptr& watched) {
   const state ended = state_.with([](state& locked) { return std::exchange(locked, {.has_ended = true}); });
   if (ended.only_watcher) ended.only_watcher->handle_terminated(watched);
   if (!ended.watchers) return;

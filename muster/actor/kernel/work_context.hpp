@@ -13,7 +13,7 @@ namespace muster::actor_kernel {
 struct work_context {
   /// The deadline of the request that is being handled, or `instant_never`.
   [[nodiscard]] instant deadline() const noexcept { return request ? request->time.deadline : instant_never; }
-  /// Returns the context to save with a callback. Pass it to `instance::try_continue` before the callback runs.
+  /// Returns the context to save with a callback. Pass it to `actor_object::try_continue` before the callback runs.
   [[nodiscard]] work_context for_later() const noexcept { return {nullptr, generation, ask_depth, trace}; }
   void finish_run(request_outcome outcome) const noexcept {
     if (run) run->finish(outcome);

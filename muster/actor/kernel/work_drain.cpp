@@ -55,9 +55,9 @@ class round_signal final : public envelope {
  public:
   round_signal(std::shared_ptr<drain_round> round, bool waits) noexcept : round_{std::move(round)}, waits_{waits} {}
   void deliver(cell& to) override {
-    if (!to.instance().has_open_coroutines()) return;
+    if (!to.actor_object().has_open_coroutines()) return;
     round_->has_found_work = true;
-    to.instance().coroutines().hold_until_ended(round_);
+    to.actor_object().coroutines().hold_until_ended(round_);
   }
   [[nodiscard]] bool waits_with_messages() const noexcept override { return waits_; }
   [[nodiscard]] bool overtakes(const cell&) const noexcept override { return !waits_; }
@@ -69,10 +69,10 @@ class round_signal final : public envelope {
 
 std::unique_ptr<envelope> expiry_check(const stop_schedule& times) {
   return make_signal(lane::overtakes, [times](cell& actor) {
-    if (!actor.instance().has_open_coroutines()) return;
-    actor.instance().coroutines().destroy_if_expired(times, actor.now());
-    actor.instance().set_timer(std::max(times.stall_time / 10, poll_interval), /*period=*/duration{0},
-                               expiry_check(times));
+    if (!actor.actor_object().has_open_coroutines()) return;
+    actor.actor_object().coroutines().destroy_if_expired(times, actor.now());
+    actor.actor_object().set_timer(std::max(times.stall_time / 10, poll_interval), /*period=*/duration{0},
+                                   expiry_check(times));
   });
 }
 
@@ -82,7 +82,7 @@ std::size_t report_open_requests(kernel_state& kernel, const stop_schedule& time
   const instant stalled_before = kernel.executor().now() - times.stall_time;
   const auto has_stalled = [&](const pending_ask& ask) { return ask.record().time.start <= stalled_before; };
   for (const auto& ask : kernel.asks().find_all(has_stalled)) {
-    const endpoint* const target = ask->target();
+    const ref_target* const target = ask->target();
     if (target != nullptr && !target->is_remote() && target->path().starts_with("/user/")) paths.insert(target->path());
   }
   if (paths.empty()) return 0;
@@ -156,8 +156,8 @@ class drainer final : public actor<drain_step> {
     const auto probe = std::make_shared<drain_round>(self.self(), drain_event::probe_ended);
     const auto check = [probe, times = times_](cell& actor) {
       // Ignore the coroutines of `on_start`. They may be endless background loops, and no caller waits for them.
-      if (!actor.instance().has_open_coroutines() || actor.life().cycle().stage == life_stage::loading) return;
-      if (!actor.instance().coroutines().has_stalled(times, actor.now())) probe->has_found_work = true;
+      if (!actor.actor_object().has_open_coroutines() || actor.life().cycle().stage == life_stage::loading) return;
+      if (!actor.actor_object().coroutines().has_stalled(times, actor.now())) probe->has_found_work = true;
     };
     for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {
       active->signal(make_signal(lane::overtakes, check));

@@ -70,7 +70,7 @@ struct work_metrics {
   thread_counters<handler_index + histogram_size> counters_;
 };
 
-/// How an ask ended, as a label of the asker's metrics; see docs/reference/actor-metrics.md#asks.
+/// How an ask ended, as a label of the asker's metrics; see docs/guide/clusters.md.
 enum class ask_outcome : std::uint8_t { answered, error, no_actor, refused, timed_out, unavailable };
 inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "error",     "no_actor",
                                                                    "refused",  "timed_out", "unavailable"};

@@ -27,7 +27,7 @@ struct waiting_call {
   class promise_type {
    public:
     promise_type(const std::shared_ptr<work_state>& work, const task& /*then*/)
-        : work_{*work}, coroutines_{work->owner().instance().coroutines()}, position_{coroutines_.add()} {}
+        : work_{*work}, coroutines_{work->owner().actor_object().coroutines()}, position_{coroutines_.add()} {}
     promise_type(const promise_type&) = delete;
     promise_type& operator=(const promise_type&) = delete;
     ~promise_type() { coroutines_.remove(position_); }
@@ -68,11 +68,11 @@ work_state::~work_state() {
 void work_state::handle_done() {
   is_done_ = true;
   if (is_promise) {
-    owner_->instance().remove_promise(*this);
-    owner_->instance().cancel_timer(timeout_timer_);
+    owner_->actor_object().remove_promise(*this);
+    owner_->actor_object().cancel_timer(timeout_timer_);
   }
-  if (!owner_->instance().has_generation(generation_)) return;
-  for (const auto waiter : std::exchange(waiters_, {})) owner_->instance().coroutines().wake(waiter);
+  if (!owner_->actor_object().has_generation(generation_)) return;
+  for (const auto waiter : std::exchange(waiters_, {})) owner_->actor_object().coroutines().wake(waiter);
   if (then_) std::exchange(then_, {})();
 }
 
@@ -92,13 +92,13 @@ void work_state::when_fulfilled(task then) {
 void work_state::begin_promise(const std::shared_ptr<work_state>& work, duration timeout) {
   work->is_promise = true;
   work->asked_at = work->owner_->now();
-  work->owner_->instance().add_promise(work);
+  work->owner_->actor_object().add_promise(work);
   if (timeout == duration::max()) return;
   const auto expire = [work, limit = std::chrono::duration_cast<std::chrono::milliseconds>(timeout)](const cell&) {
     try_fail_promise(work, {errc::timed_out, fmt::format("the promise was not fulfilled within {} ms", limit.count())});
   };
   work->timeout_timer_ =
-      work->owner_->instance().set_timer(timeout, /*period=*/duration{0}, make_signal(lane::overtakes, expire));
+      work->owner_->actor_object().set_timer(timeout, /*period=*/duration{0}, make_signal(lane::overtakes, expire));
 }
 
 bool work_state::try_fail_promise(std::shared_ptr<work_state> work, const error& cause) {

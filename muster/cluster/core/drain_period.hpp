@@ -14,8 +14,8 @@
 namespace muster::cluster {
 
 /// Tracks the period between a node's decision to leave and the announcement of its leave. During this period, peers
-/// can still get answers from actors that they found earlier, and this node's last messages arrive before the news that
-/// it has left. Internal to this folder.
+/// can still get answers from actors that they found earlier, and this node's last messages arrive before the update
+/// that it has left. Internal to this folder.
 ///
 /// The period ends when there has been no traffic for `quiet`, or at the latest after `timeout`. Outgoing asks and
 /// answers in either direction do not count as traffic, because the node waits for them afterwards.

@@ -8,8 +8,8 @@ namespace muster::cluster {
 namespace {
 
 constexpr std::size_t bytes_max = std::size_t{1024} * 1024;
-/// How long a frame waits for the news that its sender is a member. That news reaches every node within a second, even
-/// among thousands of nodes.
+/// How long a frame waits for the update that its sender is a member. That update reaches every node within a second,
+/// even among thousands of nodes.
 constexpr duration wait_max = std::chrono::seconds{2};
 
 std::size_t size_of(const early_frames::entry& entry) noexcept { return sizeof entry + entry.payload.size(); }

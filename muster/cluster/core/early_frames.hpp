@@ -11,9 +11,10 @@
 
 namespace muster::cluster {
 
-/// Holds the frames whose sender this node does not know as a member yet. A node's first message can overtake the news
-/// that the node exists. The frame then waits until its sender becomes known, or until the frame expires. Size and
-/// waiting time are limited, because any process that reaches this node can send such frames. Internal to this folder.
+/// Holds the frames whose sender this node does not know as a member yet. A node's first message can overtake the
+/// update that the node exists. The frame then waits until its sender becomes known, or until the frame expires. Size
+/// and waiting time are limited, because any process that reaches this node can send such frames. Internal to this
+/// folder.
 class early_frames {
  public:
   struct entry {

@@ -61,8 +61,8 @@ result<void> node_core::start(instant now) {
   // A node without seeds starts a new cluster, and has no registrations to wait for. So check right away whether its
   // listings are complete.
   if (options_.seeds.empty() && options_.membership.may_form_cluster) {
-    gathering_.handle_joined(now);
-    poll_gathering(now);
+    initial_sync_.handle_joined(now);
+    poll_initial_sync(now);
   }
   return {};
 }
@@ -158,7 +158,7 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
   gossip_->handle_message(sender->origin, *decoded, now);
   const auto* const greeting = std::get_if<gossip::greeting>(&*decoded);
   if (greeting == nullptr) return;
-  gathering_.handle_greeting(sender->origin, greeting->own.version);
+  initial_sync_.handle_greeting(sender->origin, greeting->own.version);
   // Treat a reply to a greeting as the peer's confirmation that it has seen this leaving node withdraw its
   // registrations. This holds because the node sent its greeting after the withdrawals.
   if (drain_ && !greeting->wants_reply) drain_->handle_confirmed(sender->node, now);
@@ -180,7 +180,7 @@ void node_core::handle_connection_lost(std::string_view address, instant now) {
 }
 
 void node_core::handle_connection_refused(std::string_view address, instant now) {
-  gathering_.drop_seed(address);
+  initial_sync_.drop_seed(address);
   if (phase_ != phase::ended) participant_->handle_connection_refused(address, now);
 }
 
@@ -258,11 +258,12 @@ void node_core::handle_tick(instant now) {
 
 instant node_core::next_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  const instant drain_deadline =
-      drain_ && !is_drain_over_reported_ ? std::max(drain_->deadline(), gathering_.calls_seeds_until()) : instant_never;
+  const instant drain_deadline = drain_ && !is_drain_over_reported_
+                                     ? std::max(drain_->deadline(), initial_sync_.calls_seeds_until())
+                                     : instant_never;
   return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(),
                    peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline, next_slice_at_,
-                   gathering_.next_deadline()});
+                   initial_sync_.next_deadline()});
 }
 
 // --- from this node's actors ---
@@ -313,7 +314,7 @@ std::vector<key_count> node_core::keys(std::string_view prefix) const {
 }
 
 view_state node_core::view() const noexcept {
-  if (phase_ != phase::ended && !gathering_.is_done()) return view_state::gathering;
+  if (phase_ != phase::ended && !initial_sync_.is_done()) return view_state::gathering;
   return phase_ != phase::ended && serves_ ? view_state::complete : view_state::cut_off;
 }
 

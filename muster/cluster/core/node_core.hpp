@@ -15,7 +15,7 @@
 #include "muster/base/result.hpp"
 #include "muster/cluster/core/drain_period.hpp"
 #include "muster/cluster/core/early_frames.hpp"
-#include "muster/cluster/core/gathering.hpp"
+#include "muster/cluster/core/initial_sync.hpp"
 #include "muster/cluster/core/late_senders.hpp"
 #include "muster/cluster/core/peer_table.hpp"
 #include "muster/cluster/core/ready.hpp"
@@ -79,7 +79,7 @@ class node_core {
   /// Prepares a leave. The node rejects new registrations, and the driver withdraws the existing ones. The node sets
   /// `ready::is_drain_over` when the peers have confirmed the withdrawal and there has been no traffic for
   /// `options::drain_quiet`, or at the latest after `options::drain_timeout`. See `drain_period`. A node that is still
-  /// joining also waits until `gathering::calls_seeds_until`, even beyond that timeout.
+  /// joining also waits until `initial_sync::calls_seeds_until`, even beyond that timeout.
   ///
   /// The quiet time normally starts with this call, because peers may still send to actors that they have found. But a
   /// node without registrations, guests or remote path routers expects no messages, and waits only for its own to
@@ -146,7 +146,7 @@ class node_core {
   /// Whether `node` is another member of the cluster, reachable or not. False for this node itself.
   [[nodiscard]] bool is_member(const actor_node& node) const;
   [[nodiscard]] bool is_reachable(const actor_node& node) const;
-  /// The members that `registration_news::nodes` has reported as unreachable. This may lag behind `is_reachable`.
+  /// The members that `registration_update::nodes` has reported as unreachable. This may lag behind `is_reachable`.
   [[nodiscard]] const std::set<actor_node>& reported_unreachable() const noexcept { return reported_unreachable_; }
   /// Whether the cluster is small enough to open links to all members in advance. See `options::eager_links_max`.
   [[nodiscard]] bool links_eagerly() const noexcept { return peers_.size() <= options_.eager_links_max; }
@@ -195,7 +195,7 @@ class node_core {
   void report_drain_over();
   void warn_of_lost_messages();
   void poll_membership(instant now);
-  void poll_gathering(instant now);
+  void poll_initial_sync(instant now);
   /// Collects the effects of the gossip protocol. Returns true if they forced this node to rejoin.
   bool poll_gossip(instant now);
   void poll_actors(instant now);
@@ -215,7 +215,7 @@ class node_core {
   void set_serves(bool serves);
   /// Records that other nodes may take over this member's work (`silenced_`), and reports the member as unreachable.
   void mark_silenced(const actor_node& node);
-  /// Updates `reported_unreachable_` for this member, and reports a change in `ready::news`.
+  /// Updates `reported_unreachable_` for this member, and reports a change in `ready::registrations`.
   void report_reachability(const actor_node& node);
   void remove_peer(std::string_view name, member_event_kind kind, instant now);
   [[nodiscard]] known_node_ptr take_peer(std::string_view name, member_event_kind kind);
@@ -250,7 +250,7 @@ class node_core {
   std::unique_ptr<membership::participant> participant_;
   std::unique_ptr<gossip::replicator> gossip_;
   remote_actors actors_;
-  gathering gathering_{options_, address_, start_time_};
+  initial_sync initial_sync_{options_, address_, start_time_};
   peer_table peers_;
   bool serves_{true};
   /// The unreachable members whose work may be taken over. With `keep_majority`, a member is added only when it has

@@ -66,13 +66,13 @@ ready node_core::poll_ready(instant now) {
   // Poll membership first, because gossip and actors send only to members.
   do {
     poll_membership(now);
-    poll_gathering(now);
+    poll_initial_sync(now);
   } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
   // Gossip applies large changes in slices. Pause between two slices, so that queued inputs are handled too.
   if (gossip_->has_slices()) next_slice_at_ = std::min(next_slice_at_, now + std::chrono::milliseconds{1});
   introduced_.clear();
-  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now) && now >= gathering_.calls_seeds_until()) {
+  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now) && now >= initial_sync_.calls_seeds_until()) {
     report_drain_over();
   }
   out_.members_changed = std::exchange(members_changed_, false);
@@ -88,7 +88,7 @@ void node_core::ask_peers_to_confirm_withdrawals(instant now) {
   std::set<actor_node> asked_peers;
   const bool pushes_to_all = peers_.size() <= options_.gossip.push_peers_max;
   peers_.for_each([&](const known_node& peer) {
-    const bool is_worth_asking = pushes_to_all || actors_.has_conversation(peer.node);
+    const bool is_worth_asking = pushes_to_all || actors_.has_session(peer.node);
     if (!is_worth_asking || !peers_.is_reachable(peer.node.name)) return;
     gossip_->greet(peer.origin);
     asked_peers.insert(peer.node);
@@ -158,8 +158,8 @@ void node_core::poll_membership(instant now) {
     for (const auto& refusal : effects.refusals) {
       log_offence("refused_to_let_join", refusal.address, refusal.message);
     }
-    for (const auto& [seed, wait_end] : effects.answered_seeds) gathering_.handle_answer(seed->address, wait_end);
-    if (effects.joined) gathering_.handle_joined(now);
+    for (const auto& [seed, wait_end] : effects.answered_seeds) initial_sync_.handle_answer(seed->address, wait_end);
+    if (effects.joined) initial_sync_.handle_joined(now);
     if (effects.joined && phase_ == phase::joining) {
       set_phase(phase::joined);
       out_.log.push_back(event{severity::info, "cluster_joined"}
@@ -181,11 +181,11 @@ void node_core::poll_membership(instant now) {
   }
 }
 
-void node_core::poll_gathering(instant now) {
-  if (phase_ == phase::ended || !gathering_.advance(*gossip_, now)) return;
+void node_core::poll_initial_sync(instant now) {
+  if (phase_ == phase::ended || !initial_sync_.advance(*gossip_, now)) return;
   members_changed_ = true;
-  out_.news.view = view();
-  if (const auto names = gathering_.awaited_names(); !names.empty()) {
+  out_.registrations.view = view();
+  if (const auto names = initial_sync_.awaited_names(); !names.empty()) {
     out_.log.push_back(event{severity::warning, "gather_timed_out"}
                            .with("node", self_.name)
                            .with("awaited", fmt::to_string(fmt::join(names, ", ")))
@@ -198,7 +198,7 @@ void node_core::poll_gathering(instant now) {
 
 bool node_core::poll_gossip(instant now) {
   gossip::ready effects = gossip_->poll_ready();
-  std::ranges::move(effects.changes, std::back_inserter(out_.news.changes));
+  std::ranges::move(effects.changes, std::back_inserter(out_.registrations.changes));
   report_departures();
   if (phase_ != phase::ended) {
     for (const auto& effect : effects.messages) {
@@ -321,12 +321,12 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
   }
   departing_.erase(peer->node);
   report_reachability(peer->node);
-  gathering_.handle_reachable(peer->origin);
+  initial_sync_.handle_reachable(peer->origin);
   gossip_->handle_member_up(peer->origin, now);
   actors_.handle_node_up(peer->node, now);
   if (links_eagerly()) actors_.offer_link(peer->node, now);
-  // The gathering does not wait for the answer, so the join counts as incomplete for a little longer.
-  if (options_.membership.has_just_started && !gathering_.is_done()) {
+  // The initial sync does not wait for the answer, so the join counts as incomplete for a little longer.
+  if (options_.membership.has_just_started && !initial_sync_.is_done()) {
     join_answers_until_ = now + options_.gather_timeout;
   }
   for (const early_frames::entry& entry : early_frames_.take(peer->node)) {
@@ -351,11 +351,11 @@ void node_core::set_reachable(const known_node& peer, bool is_reachable, instant
       {is_reachable ? member_event_kind::reachable : member_event_kind::unreachable, peer.node, peer.address()});
   out_.log.push_back(log_entry_of(out_.events.back(), self_.name));
   if (is_reachable) {
-    gathering_.handle_reachable(peer.origin);
+    initial_sync_.handle_reachable(peer.origin);
     gossip_->handle_member_up(peer.origin, now);
     actors_.handle_node_up(peer.node, now);
   } else {
-    gathering_.handle_lost(peer.origin);
+    initial_sync_.handle_lost(peer.origin);
     gossip_->handle_member_unreachable(peer.origin);
     actors_.handle_node_unreachable(peer.node);
     if (drain_) drain_->stop_waiting_for(peer.node);
@@ -387,8 +387,8 @@ void node_core::set_serves(bool serves) {
   if (serves_ == serves) return;
   serves_ = serves;
   members_changed_ = true;
-  out_.news.serves = serves;
-  out_.news.view = view();
+  out_.registrations.serves = serves;
+  out_.registrations.view = view();
   silenced_.clear();  // when this node regains the majority, `poll_membership` fills the set anew
   peers_.for_each([&](const known_node& peer) { report_reachability(peer.node); });
   out_.log.push_back(event{serves ? severity::info : severity::warning, serves ? "majority_found" : "majority_lost"}
@@ -409,8 +409,8 @@ void node_core::mark_silenced(const actor_node& node) {
 void node_core::report_reachability(const actor_node& node) {
   const bool is_unreachable = !serves_ || silenced_.contains(node);
   if (is_unreachable == reported_unreachable_.contains(node)) return;
-  using reach = registration_news::reach;
-  out_.news.nodes.push_back({node, is_unreachable ? reach::unreachable : reach::reachable});
+  using reach = registration_update::reach;
+  out_.registrations.nodes.push_back({node, is_unreachable ? reach::unreachable : reach::reachable});
   if (is_unreachable) {
     reported_unreachable_.insert(node);
   } else {
@@ -431,7 +431,7 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
   out_.events.push_back({kind, peer->node, peer->address()});
   if (phase_ != phase::ended) out_.log.push_back(log_entry_of(out_.events.back(), self_.name));
   departing_.insert(peer->node);
-  gathering_.handle_lost(peer->origin);
+  initial_sync_.handle_lost(peer->origin);
   silenced_.erase(peer->node);
   broken_links_.erase(peer->node);
   if (drain_) drain_->stop_waiting_for(peer->node);
@@ -439,13 +439,13 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
 }
 
 void node_core::report_departures() {
-  using reach = registration_news::reach;
+  using reach = registration_update::reach;
   std::erase_if(departing_, [&](const actor_node& node) {
     if (gossip_->is_dropping(to_origin(node))) {
-      if (reported_unreachable_.insert(node).second) out_.news.nodes.push_back({node, reach::unreachable});
+      if (reported_unreachable_.insert(node).second) out_.registrations.nodes.push_back({node, reach::unreachable});
       return false;
     }
-    out_.news.nodes.push_back({node, reach::gone});
+    out_.registrations.nodes.push_back({node, reach::gone});
     reported_unreachable_.erase(node);
     return true;
   });
@@ -503,14 +503,14 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   members_changed_ = true;
   // Match the restarted membership protocol, which assumes a majority and reports only changes.
   set_serves(/*serves=*/true);
-  gathering_ = {options_, address_, now};
-  out_.news.view = view();
+  initial_sync_ = {options_, address_, now};
+  out_.registrations.view = view();
   // Send the pending offers and acceptances before `self_` changes, because they are for the old incarnation's links.
   poll_actors(now);
   out_.link_controls.clear();  // drop the unsent watch messages, because the old incarnation's links are closing
   self_.incarnation = node_incarnation{next.value()};
   out_.new_identity = self_;
-  out_.news.new_identity = self_;
+  out_.registrations.new_identity = self_;
   actors_.handle_new_incarnation(self_);
   // Keep the known peers for a while, so that the restarted membership protocol can find them again. If it does not
   // find a peer in time, this node may take over that peer's work without consulting the other members. So with
@@ -535,12 +535,12 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
 
 void node_core::close_registrations(std::string reason, bool is_failure) {
   closed_reason_ = std::move(reason);
-  out_.news.closed = registration_news::closing{closed_reason_, is_failure};
+  out_.registrations.closed = registration_update::closing{closed_reason_, is_failure};
 }
 
 void node_core::end(std::string reason, instant now) {
   set_phase(phase::ended);
-  out_.news.view = view();
+  out_.registrations.view = view();
   end_reason_ = std::move(reason);
   close_registrations(end_reason_.empty()
                           ? fmt::format("this node has left the cluster '{}'", options_.cluster)

@@ -85,7 +85,7 @@ struct ready {
   std::vector<link_control> link_controls;
   std::vector<local_watch> watches;
   std::vector<death_watch> terminated;  ///< watches that have ended; each appears only once
-  registration_news news;
+  registration_update registrations;
   std::vector<member_event> events;
   /// The members that have just stopped answering this node, although they still answer others. If there are any,
   /// `members_changed` is set too.
@@ -98,7 +98,8 @@ struct ready {
 
   [[nodiscard]] bool empty() const noexcept {
     return !new_identity && frames.empty() && link_decisions.empty() && link_controls.empty() && watches.empty() &&
-           terminated.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_drain_over;
+           terminated.empty() && registrations.empty() && events.empty() && !members_changed && log.empty() &&
+           !is_drain_over;
   }
 };
 

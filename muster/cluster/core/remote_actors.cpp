@@ -37,39 +37,39 @@ dead_letter_reason reason_of(delivery_failure failure) noexcept {
 // --- nodes ---
 
 void remote_actors::handle_node_up(const actor_node& node, instant now) {
-  auto peer = conversations_.find(node);
-  const bool had_conversation = peer != conversations_.end();
-  if (had_conversation) peer->second.is_reachable = true;
+  auto peer = sessions_.find(node);
+  const bool had_session = peer != sessions_.end();
+  if (had_session) peer->second.is_reachable = true;
   // A guest resends its watches, because the member may have forgotten the guest meanwhile.
-  if (had_conversation && is_guest_name(self_.name)) {
+  if (had_session && is_guest_name(self_.name)) {
     for (const auto& [target, state] : peer->second.watches) peer->second.unconfirmed.insert(target);
   }
   if (const auto waiting = pending_watches_.find(node); waiting != pending_watches_.end()) {
     const auto entry = pending_watches_.extract(waiting);
-    peer = conversation_with(node);
+    peer = session_with(node);
     for (const auto& [key, watcher] : entry.mapped().watchers) {
       add_watch(peer, watcher, now);
     }
   }
   terminate_pending_before(node);
   // Erase the link and watch state for earlier incarnations of `node`, which can no longer return.
-  conversations_.erase(conversations_.lower_bound({node.name, node_incarnation{0}}), conversations_.lower_bound(node));
-  if (had_conversation) retry(peer, now);
+  sessions_.erase(sessions_.lower_bound({node.name, node_incarnation{0}}), sessions_.lower_bound(node));
+  if (had_session) retry(peer, now);
 }
 
-remote_actors::conversations::iterator remote_actors::conversation_with(const actor_node& node) {
-  // Check membership first. `conversations_` may still have an entry for a former member, kept in case that node
+remote_actors::session_map::iterator remote_actors::session_with(const actor_node& node) {
+  // Check membership first. `sessions_` may still have an entry for a former member, kept in case that node
   // returns, and such an entry must not be used.
   const std::optional<bool> reachability = reachability_of_(node);
-  if (!reachability) return conversations_.end();
-  const auto [peer, is_new] = conversations_.try_emplace(node);
+  if (!reachability) return sessions_.end();
+  const auto [peer, is_new] = sessions_.try_emplace(node);
   if (is_new) peer->second.is_reachable = *reachability;
   if (is_new && (is_guest_name(node.name) || is_guest_name(self_.name))) peer->second.link = link_state::agreed;
   return peer;
 }
 
 void remote_actors::handle_node_unreachable(const actor_node& node) {
-  if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
+  if (const auto peer = sessions_.find(node); peer != sessions_.end()) {
     peer->second.is_reachable = false;
     peer->second.retry_at = instant_never;
   }
@@ -78,14 +78,14 @@ void remote_actors::handle_node_unreachable(const actor_node& node) {
 void remote_actors::handle_node_removed(const actor_node& node) {
   // Add 1 to the incarnation, so that the pending watches on `node` itself end too.
   terminate_pending_before({node.name, node_incarnation{node.incarnation.value() + 1}});
-  const auto peer = conversations_.find(node);
-  if (peer == conversations_.end()) return;
+  const auto peer = sessions_.find(node);
+  if (peer == sessions_.end()) return;
   end_watches(node, peer->second);
-  conversations_.erase(peer);
+  sessions_.erase(peer);
 }
 
 void remote_actors::handle_node_dropped(const actor_node& node) {
-  if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
+  if (const auto peer = sessions_.find(node); peer != sessions_.end()) {
     end_watches(node, peer->second);
     peer->second.link = link_state::undecided;  // a new link is negotiated if the node returns
     peer->second.is_reachable = false;
@@ -99,7 +99,7 @@ void remote_actors::handle_cluster_left() {
   }
 }
 
-void remote_actors::end_watches(const actor_node& node, conversation& peer_state) {
+void remote_actors::end_watches(const actor_node& node, peer_session& peer_state) {
   for (auto& [target, state] : std::exchange(peer_state.watches, {})) {
     move_watchers(state.watchers, out_.terminated);
   }
@@ -109,7 +109,7 @@ void remote_actors::end_watches(const actor_node& node, conversation& peer_state
 
 void remote_actors::handle_new_incarnation(actor_node self) {
   self_ = std::move(self);
-  for (auto& [peer, peer_state] : conversations_) {
+  for (auto& [peer, peer_state] : sessions_) {
     drop_incoming_watches(peer, peer_state);
     peer_state.last_sequence = 0;
     peer_state.link = link_state::undecided;
@@ -134,7 +134,7 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
     out_.terminated.push_back(watcher);
     return;
   }
-  if (const auto peer = conversation_with(target.node); peer != conversations_.end()) {
+  if (const auto peer = session_with(target.node); peer != sessions_.end()) {
     add_watch(peer, watcher, now);
     return;
   }
@@ -156,8 +156,8 @@ void remote_actors::unwatch(const death_watch& watcher, instant now) {
   if (const auto waiting = pending_watches_.find(target.node); waiting != pending_watches_.end()) {
     waiting->second.watchers.erase({watcher.watcher_number(), key_of(target)});
   }
-  const auto peer = conversations_.find(target.node);
-  if (peer == conversations_.end()) return;
+  const auto peer = sessions_.find(target.node);
+  if (peer == sessions_.end()) return;
   const actor_key key = key_of(target);
   const auto found = peer->second.watches.find(key);
   if (found == peer->second.watches.end() || found->second.watchers.erase(watcher.watcher_number()) == 0) return;
@@ -173,8 +173,8 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
   const std::set<actor_node> watchers = std::move(found->second);
   watching_nodes_.erase(found);
   for (const actor_node& node : watchers) {
-    const auto peer = conversations_.find(node);
-    if (peer == conversations_.end()) continue;
+    const auto peer = sessions_.find(node);
+    if (peer == sessions_.end()) continue;
     const std::uint64_t round = ++peer->second.rounds;
     peer->second.watched_by[key] = watched_state::ended;
     peer->second.unconfirmed_ends[key] = round;
@@ -186,24 +186,24 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
 // --- links ---
 
 void remote_actors::offer_link(const actor_node& node, instant now) {
-  if (const auto peer = conversation_with(node); peer != conversations_.end()) offer_link(peer, now);
+  if (const auto peer = session_with(node); peer != sessions_.end()) offer_link(peer, now);
 }
 
-void remote_actors::offer_link(conversations::iterator peer, instant now) {
-  conversation& peer_state = peer->second;
+void remote_actors::offer_link(session_map::iterator peer, instant now) {
+  peer_session& peer_state = peer->second;
   if (peer_state.link != link_state::undecided || std::exchange(peer_state.is_offering, true)) return;
   if (!peer_state.is_reachable) return;  // `handle_node_up` will send the offer, through `retry`
   schedule_retry(peer_state, now + options_.watch_retry);
   send_link_notice(peer, link_notice::offer);
 }
 
-void remote_actors::send_link_notice(conversations::iterator to, std::string_view name) {
+void remote_actors::send_link_notice(session_map::iterator to, std::string_view name) {
   tell notice{{std::string{link_notice::offer_path}, 1}, std::string{name}, encode(greeting_of(options_))};
   out_.payloads.push_back({to->first, encode(actor_envelope{to->first.incarnation.value(), ++to->second.last_sequence,
                                                             std::move(notice)})});
 }
 
-void remote_actors::handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now) {
+void remote_actors::handle_greeting(session_map::iterator peer, const link_greeting& greeting, instant now) {
   agree(peer, now);
   if (std::exchange(peer->second.has_greeted, true)) return;
   for (auto& setting : differences(greeting_of(options_), greeting)) {
@@ -211,14 +211,14 @@ void remote_actors::handle_greeting(conversations::iterator peer, const link_gre
   }
 }
 
-void remote_actors::agree(conversations::iterator peer, instant now) {
+void remote_actors::agree(session_map::iterator peer, instant now) {
   if (peer->second.link != link_state::undecided) return;
   peer->second.link = link_state::agreed;
   out_.link_decisions.push_back({peer->first});
   if (peer->second.is_reachable) retry(peer, now);
 }
 
-void remote_actors::refuse(conversations::iterator peer) {
+void remote_actors::refuse(session_map::iterator peer) {
   // The link may be `agreed` already, if one of the peer's packets has overtaken its greeting.
   if (std::exchange(peer->second.link, link_state::refused) == link_state::refused) return;
   out_.link_decisions.push_back({peer->first, /*is_refused=*/true});
@@ -228,8 +228,8 @@ void remote_actors::refuse(conversations::iterator peer) {
 result<void> remote_actors::handle_link_control(const actor_node& from, byte_view payload, instant now) {
   auto envelope = decode_actor_envelope(payload);
   if (!envelope) return fail(std::move(envelope).error());
-  const auto peer = envelope->to == self_.incarnation.value() ? conversation_with(from) : conversations_.end();
-  if (peer == conversations_.end()) {
+  const auto peer = envelope->to == self_.incarnation.value() ? session_with(from) : sessions_.end();
+  if (peer == sessions_.end()) {
     ++counters_.misdirected;
     return {};
   }
@@ -272,8 +272,8 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
     ++counters_.misdirected;
     return {};
   }
-  const auto peer = conversation_with(from);
-  if (peer == conversations_.end()) {
+  const auto peer = session_with(from);
+  if (peer == sessions_.end()) {
     ++counters_.misdirected;
     return {};
   }
@@ -294,7 +294,7 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
 void remote_actors::handle_tick(instant now) {
   if (next_deadline_ > now) return;
   next_deadline_ = instant_never;
-  for (auto peer = conversations_.begin(); peer != conversations_.end(); ++peer) {
+  for (auto peer = sessions_.begin(); peer != sessions_.end(); ++peer) {
     if (peer->second.retry_at <= now) retry(peer, now);
     wake_at(peer->second.retry_at);
   }
@@ -310,7 +310,7 @@ void remote_actors::handle_tick(instant now) {
 
 std::size_t remote_actors::watch_count() const {
   std::size_t out = 0;
-  for (const auto& [peer, peer_state] : conversations_) {
+  for (const auto& [peer, peer_state] : sessions_) {
     out += peer_state.watches.size();
   }
   return out;
@@ -318,7 +318,7 @@ std::size_t remote_actors::watch_count() const {
 
 std::size_t remote_actors::incoming_watch_count() const {
   std::size_t out = 0;
-  for (const auto& [peer, peer_state] : conversations_) {
+  for (const auto& [peer, peer_state] : sessions_) {
     out += peer_state.watched_by.size();
   }
   return out;
@@ -331,14 +331,14 @@ bool remote_actors::is_prefix_watched(std::string_view prefix) const {
 
 // --- messages ---
 
-void remote_actors::send(conversations::iterator to, actor_message message) {
+void remote_actors::send(session_map::iterator to, actor_message message) {
   // The link keeps messages in order, so the envelope's sequence number is unused and always 1.
   out_.link_controls.push_back(
       {to->first, encode(actor_envelope{to->first.incarnation.value(), 1, std::move(message)})});
 }
 
-void remote_actors::handle(conversations::iterator from, cluster::watch& message, instant now) {
-  conversation& peer_state = from->second;
+void remote_actors::handle(session_map::iterator from, cluster::watch& message, instant now) {
+  peer_session& peer_state = from->second;
   if (const auto found = peer_state.watched_by.find(message.target); found != peer_state.watched_by.end()) {
     if (found->second == watched_state::ended) {
       send(from, ended{message.target, peer_state.unconfirmed_ends.at(message.target)});
@@ -361,28 +361,28 @@ void remote_actors::handle(conversations::iterator from, cluster::watch& message
   send(from, watching{message.target, message.round});
 }
 
-remote_actors::outgoing_watch* remote_actors::find_watch(conversation& peer_state, const actor_key& key,
+remote_actors::outgoing_watch* remote_actors::find_watch(peer_session& peer_state, const actor_key& key,
                                                          std::uint64_t round) {
   const auto found = peer_state.watches.find(key);
   return found != peer_state.watches.end() && found->second.round == round ? &found->second : nullptr;
 }
 
-void remote_actors::handle(conversations::iterator from, watching& message, instant) {
-  conversation& peer_state = from->second;
+void remote_actors::handle(session_map::iterator from, watching& message, instant) {
+  peer_session& peer_state = from->second;
   if (const outgoing_watch* const state = find_watch(peer_state, message.target, message.round);
       state != nullptr && state->is_wanted) {
     peer_state.unconfirmed.erase(message.target);
   }
 }
 
-void remote_actors::handle(conversations::iterator from, watch_refused& message, instant) {
+void remote_actors::handle(session_map::iterator from, watch_refused& message, instant) {
   if (find_watch(from->second, message.target, message.round) == nullptr) return;
   out_.at_watch_limit.push_back(from->first);
   terminate_watch(from->second, message.target);
 }
 
-void remote_actors::handle(conversations::iterator from, cluster::unwatch& message, instant) {
-  conversation& peer_state = from->second;
+void remote_actors::handle(session_map::iterator from, cluster::unwatch& message, instant) {
+  peer_session& peer_state = from->second;
   if (peer_state.watched_by.erase(message.target) != 0) {
     peer_state.unconfirmed_ends.erase(message.target);
     remove_watching_node(from->first, message.target);
@@ -390,8 +390,8 @@ void remote_actors::handle(conversations::iterator from, cluster::unwatch& messa
   send(from, unwatched{message.target, message.round});
 }
 
-void remote_actors::handle(conversations::iterator from, unwatched& message, instant) {
-  conversation& peer_state = from->second;
+void remote_actors::handle(session_map::iterator from, unwatched& message, instant) {
+  peer_session& peer_state = from->second;
   if (const outgoing_watch* const state = find_watch(peer_state, message.target, message.round);
       state != nullptr && !state->is_wanted) {
     peer_state.watches.erase(message.target);
@@ -399,13 +399,13 @@ void remote_actors::handle(conversations::iterator from, unwatched& message, ins
   }
 }
 
-void remote_actors::handle(conversations::iterator from, ended& message, instant) {
+void remote_actors::handle(session_map::iterator from, ended& message, instant) {
   terminate_watch(from->second, message.target);
   send(from, ended_heard{std::move(message.target), message.round});
 }
 
-void remote_actors::handle(conversations::iterator from, ended_heard& message, instant) {
-  conversation& peer_state = from->second;
+void remote_actors::handle(session_map::iterator from, ended_heard& message, instant) {
+  peer_session& peer_state = from->second;
   const auto unconfirmed = peer_state.unconfirmed_ends.find(message.target);
   if (unconfirmed != peer_state.unconfirmed_ends.end() && unconfirmed->second == message.round) {
     peer_state.unconfirmed_ends.erase(unconfirmed);
@@ -415,7 +415,7 @@ void remote_actors::handle(conversations::iterator from, ended_heard& message, i
 
 // --- watches ---
 
-void remote_actors::add_watch(conversations::iterator peer, const death_watch& watcher, instant now) {
+void remote_actors::add_watch(session_map::iterator peer, const death_watch& watcher, instant now) {
   const actor_key key = key_of(watcher.target());
   auto& watches = peer->second.watches;
   auto found = watches.find(key);
@@ -432,7 +432,7 @@ void remote_actors::add_watch(conversations::iterator peer, const death_watch& w
   if (!std::exchange(found->second.is_wanted, true)) start_round(peer, key, now);
 }
 
-void remote_actors::start_round(conversations::iterator peer, const actor_key& key, instant now) {
+void remote_actors::start_round(session_map::iterator peer, const actor_key& key, instant now) {
   peer->second.unconfirmed.insert(key);
   peer->second.watches.at(key).round = ++peer->second.rounds;
   if (peer->second.link != link_state::agreed) return offer_link(peer, now);
@@ -441,7 +441,7 @@ void remote_actors::start_round(conversations::iterator peer, const actor_key& k
   send_request(peer, key);
 }
 
-void remote_actors::send_request(conversations::iterator peer, const actor_key& key) {
+void remote_actors::send_request(session_map::iterator peer, const actor_key& key) {
   const outgoing_watch& state = peer->second.watches.at(key);
   if (state.is_wanted) {
     send(peer, cluster::watch{key, state.round});
@@ -450,8 +450,8 @@ void remote_actors::send_request(conversations::iterator peer, const actor_key& 
   }
 }
 
-void remote_actors::retry(conversations::iterator peer, instant now) {
-  conversation& peer_state = peer->second;
+void remote_actors::retry(session_map::iterator peer, instant now) {
+  peer_session& peer_state = peer->second;
   if (peer_state.link != link_state::agreed) {
     peer_state.retry_at = instant_never;
     if (std::exchange(peer_state.is_offering, false)) offer_link(peer, now);
@@ -485,7 +485,7 @@ void remote_actors::terminate_pending_before(const actor_node& node) {
   pending_watches_.erase(first, last);
 }
 
-void remote_actors::terminate_watch(conversation& peer_state, const actor_key& key) {
+void remote_actors::terminate_watch(peer_session& peer_state, const actor_key& key) {
   const auto found = peer_state.watches.find(key);
   if (found == peer_state.watches.end()) return;
   move_watchers(found->second.watchers, out_.terminated);
@@ -493,7 +493,7 @@ void remote_actors::terminate_watch(conversation& peer_state, const actor_key& k
   peer_state.watches.erase(found);
 }
 
-void remote_actors::drop_incoming_watches(const actor_node& node, conversation& peer_state) {
+void remote_actors::drop_incoming_watches(const actor_node& node, peer_session& peer_state) {
   for (const auto& [target, state] : peer_state.watched_by) {
     remove_watching_node(node, target);
   }

@@ -103,7 +103,7 @@ class remote_actors {
   [[nodiscard]] message_counters counters() const noexcept { return counters_; }
   /// Whether this node keeps link and watch state for `node`. A link offer in either direction creates that state
   /// too, so the two nodes' actors may not have exchanged anything.
-  [[nodiscard]] bool has_conversation(const actor_node& node) const { return conversations_.contains(node); }
+  [[nodiscard]] bool has_session(const actor_node& node) const { return sessions_.contains(node); }
   /// The number of remote actors that this node watches.
   [[nodiscard]] std::size_t watch_count() const;
   /// The number of (local actor, watching node) pairs.
@@ -120,7 +120,7 @@ class remote_actors {
   };
   enum class watched_state : std::uint8_t { alive, ended };
   /// The state of the link and the watches between this node's incarnation and one incarnation of a peer.
-  struct conversation {
+  struct peer_session {
     link_state link{link_state::undecided};  ///< watch messages are sent only once the link is `agreed`
     bool is_offering{false};
     bool has_greeted{false};  ///< the peer's `link_greeting` has arrived
@@ -137,7 +137,7 @@ class remote_actors {
     int fruitless_retries{0};         ///< consecutive retries without progress; each doubles the delay
     std::size_t last_unconfirmed{0};  ///< the number of unconfirmed requests and notices at the last retry
   };
-  using conversations = std::map<actor_node, conversation>;
+  using session_map = std::map<actor_node, peer_session>;
   /// The watches on the actors of a node that is not known as a member yet.
   struct pending_watches {
     instant deadline;
@@ -146,49 +146,49 @@ class remote_actors {
 
   /// Returns the state of the link and the watches with a member, or `end()` for a non-member. It is created on first
   /// use, because most pairs of nodes never exchange actor messages.
-  [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
-  void send(conversations::iterator to, actor_message message);
-  void send_link_notice(conversations::iterator to, std::string_view name);
-  void offer_link(conversations::iterator peer, instant now);
-  void handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now);
-  void agree(conversations::iterator peer, instant now);
-  void refuse(conversations::iterator peer);
+  [[nodiscard]] session_map::iterator session_with(const actor_node& node);
+  void send(session_map::iterator to, actor_message message);
+  void send_link_notice(session_map::iterator to, std::string_view name);
+  void offer_link(session_map::iterator peer, instant now);
+  void handle_greeting(session_map::iterator peer, const link_greeting& greeting, instant now);
+  void agree(session_map::iterator peer, instant now);
+  void refuse(session_map::iterator peer);
   /// Drops a packet that no link has taken, because it is malformed or its link does not exist. The sender will resend
   /// it. Fails if the packet is malformed.
   [[nodiscard]] result<void> reject_packet(byte_view payload);
-  void handle(conversations::iterator from, cluster::watch& message, instant now);
-  void handle(conversations::iterator from, watching& message, instant now);
-  void handle(conversations::iterator from, watch_refused& message, instant now);
-  void handle(conversations::iterator from, cluster::unwatch& message, instant now);
-  void handle(conversations::iterator from, unwatched& message, instant now);
-  void handle(conversations::iterator from, ended& message, instant now);
-  void handle(conversations::iterator from, ended_heard& message, instant now);
+  void handle(session_map::iterator from, cluster::watch& message, instant now);
+  void handle(session_map::iterator from, watching& message, instant now);
+  void handle(session_map::iterator from, watch_refused& message, instant now);
+  void handle(session_map::iterator from, cluster::unwatch& message, instant now);
+  void handle(session_map::iterator from, unwatched& message, instant now);
+  void handle(session_map::iterator from, ended& message, instant now);
+  void handle(session_map::iterator from, ended_heard& message, instant now);
 
   /// Sends a `watch` or `unwatch` request under a new request number (round), and repeats it until it is confirmed.
-  void start_round(conversations::iterator peer, const actor_key& key, instant now);
+  void start_round(session_map::iterator peer, const actor_key& key, instant now);
   /// Sends or resends the current `watch` or `unwatch` request.
-  void send_request(conversations::iterator peer, const actor_key& key);
-  void retry(conversations::iterator peer, instant now);
-  void schedule_retry(conversation& peer_state, instant deadline) {
+  void send_request(session_map::iterator peer, const actor_key& key);
+  void retry(session_map::iterator peer, instant now);
+  void schedule_retry(peer_session& peer_state, instant deadline) {
     peer_state.retry_at = std::min(peer_state.retry_at, deadline);
     wake_at(deadline);
   }
   void wake_at(instant deadline) { next_deadline_ = std::min(next_deadline_, deadline); }
   /// Returns the watch of `key` if `round` is the number of its latest request, and null otherwise.
-  [[nodiscard]] static outgoing_watch* find_watch(conversation& peer_state, const actor_key& key, std::uint64_t round);
+  [[nodiscard]] static outgoing_watch* find_watch(peer_session& peer_state, const actor_key& key, std::uint64_t round);
   /// Reports `terminated` to all local watchers and removes the watch.
-  void terminate_watch(conversation& peer_state, const actor_key& key);
+  void terminate_watch(peer_session& peer_state, const actor_key& key);
   /// Ends the pending watches on earlier incarnations of `node`.
   void terminate_pending_before(const actor_node& node);
-  void end_watches(const actor_node& node, conversation& peer_state);
-  void add_watch(conversations::iterator peer, const death_watch& watcher, instant now);
-  void drop_incoming_watches(const actor_node& node, conversation& peer_state);
+  void end_watches(const actor_node& node, peer_session& peer_state);
+  void add_watch(session_map::iterator peer, const death_watch& watcher, instant now);
+  void drop_incoming_watches(const actor_node& node, peer_session& peer_state);
   void remove_watching_node(const actor_node& watcher, const actor_key& key);
 
   const options& options_;
   actor_node self_;
   reachability_lookup reachability_of_;
-  conversations conversations_;
+  session_map sessions_;
   std::map<actor_node, pending_watches> pending_watches_;
   std::map<actor_key, std::set<actor_node>> watching_nodes_;  ///< for each local actor, the nodes that watch it
   instant next_deadline_{instant_never};                      // a lower bound on the next deadline

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <vector>
 
-#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/executor_metrics.hpp"
 #include "muster/actor/kernel/kernel_state.hpp"
 
 namespace muster::cluster {
 namespace {
 
-using actor_kernel::executor_figures;
+using actor_kernel::executor_metrics;
 using actor_kernel::work_metrics;
 
 std::string kind_and_name(const auto* metrics) {
@@ -35,16 +35,16 @@ void write_requests(metrics_text& out, const std::vector<const work_metrics*>& a
   for (const work_metrics* const metrics : all) out.sample(kind_and_name(metrics), metrics->queued_count());
 }
 
-void write_threads(metrics_text& out, const executor_figures& threads) {
+void write_threads(metrics_text& out, const executor_metrics& threads) {
   const auto of_pools = [&](std::string_view name, std::string_view help, auto field) {
     out.begin(name, help)
         .sample(R"(pool="shared")", threads.shared.*field)
         .sample(R"(pool="blocking")", threads.blocking.*field);
   };
-  of_pools("threads_max", "How many turns may run at once.", &executor_figures::lane::threads_max);
-  of_pools("running_turns", "The turns that are running now.", &executor_figures::lane::running_turns);
-  of_pools("waiting_turns", "The turns that wait for a thread.", &executor_figures::lane::waiting_turns);
-  of_pools("turns_total", "The turns that have begun.", &executor_figures::lane::started_turns);
+  of_pools("threads_max", "How many turns may run at once.", &executor_metrics::lane::threads_max);
+  of_pools("running_turns", "The turns that are running now.", &executor_metrics::lane::running_turns);
+  of_pools("waiting_turns", "The turns that wait for a thread.", &executor_metrics::lane::waiting_turns);
+  of_pools("turns_total", "The turns that have begun.", &executor_metrics::lane::started_turns);
   out.begin("blocked_turns", "The turns that block a shared thread, so that the pool has added another.")
       .sample({}, threads.blocked_turns);
   out.begin("slow_turns_total", "The turns that have taken longer than cluster.slow-turn.")
@@ -69,7 +69,7 @@ void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel) 
   out.begin("asks_total", "The asks that this node has made, by outcome.");
   write_outcomes(out, kernel.instruments().asks.all(), actor_kernel::ask_outcome_names);
   // A node's handle may outlive the actor system and its executor, so report zeros once the system has stopped.
-  write_threads(out, kernel.has_stopped() ? executor_figures{} : kernel.executor().thread_figures());
+  write_threads(out, kernel.has_stopped() ? executor_metrics{} : kernel.executor().thread_metrics());
 }
 
 }  // namespace muster::cluster

@@ -9,16 +9,17 @@
 namespace muster::cluster {
 
 void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {
-  handle_line_frame(/*line=*/{}, std::move(frame), authenticated_name);
+  handle_guest_connection_frame(/*connection=*/{}, std::move(frame), authenticated_name);
 }
 
-void frame_receiver::handle_line_ended(std::string_view line, std::string_view /*reason*/) {
-  state_->gateway->handle_line_ended(line);
+void frame_receiver::handle_guest_connection_ended(std::string_view connection, std::string_view /*reason*/) {
+  state_->gateway->handle_guest_connection_ended(connection);
 }
 
-void frame_receiver::handle_line_frame(std::string_view line, bytes frame, std::string_view authenticated_name) {
+void frame_receiver::handle_guest_connection_frame(std::string_view connection, bytes frame,
+                                                   std::string_view authenticated_name) {
   if (receive_packet(*arrivals_, frame, authenticated_name)) return;
-  if (state_->gateway && state_->gateway->handle_frame(line, frame, authenticated_name)) return;
+  if (state_->gateway && state_->gateway->handle_frame(connection, frame, authenticated_name)) return;
   state_->inbox.add_frame(std::move(frame), authenticated_name);
 }
 

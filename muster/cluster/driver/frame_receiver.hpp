@@ -18,8 +18,9 @@ class frame_receiver final : public transport_receiver {
       : state_{std::move(state)}, arrivals_{std::move(incoming)} {}
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override;
-  void handle_line_frame(std::string_view line, bytes frame, std::string_view authenticated_name) override;
-  void handle_line_ended(std::string_view line, std::string_view reason) override;
+  void handle_guest_connection_frame(std::string_view connection, bytes frame,
+                                     std::string_view authenticated_name) override;
+  void handle_guest_connection_ended(std::string_view connection, std::string_view reason) override;
   void handle_connection_lost(std::string_view address) override;
   void handle_connection_refused(std::string_view address) override;
   void handle_connection_accepted(std::string_view address) override;

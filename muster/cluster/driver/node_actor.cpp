@@ -134,12 +134,12 @@ void node_actor::on_stop(context& self) {
 void node_actor::consult_join_guard(context& self) {
   if (core_->phase() != phase::joining) return std::exchange(join_guard_, nullptr)->end_joining();
   core_->set_may_form_cluster(join_guard_->may_form_cluster(self.now()));
-  const auto obstacle = join_guard_->obstacle(self.now());
-  if (std::exchange(logged_join_obstacle_, obstacle) == obstacle || obstacle.empty()) return;
+  const auto blocker = join_guard_->blocker(self.now());
+  if (std::exchange(logged_join_obstacle_, blocker) == blocker || blocker.empty()) return;
   self.write(
       event{severity::warning, "join_blocked"}
           .with("node", core_->self().name)
-          .with("message", "this node keeps trying to join, and will not start a new cluster, because " + obstacle));
+          .with("message", "this node keeps trying to join, and will not start a new cluster, because " + blocker));
 }
 
 // --- urgent inputs ---
@@ -277,7 +277,7 @@ void node_actor::handle(context& self, const node_input::lease_requested& input)
 void node_actor::handle(context& self, const node_input::arbiter_answered& input) {
   poll_core(self);
   lease_controller_.handle_answer(input.answer);
-  if (lease_controller_.has_read_roster()) state_->readiness->meet(readiness::need::arbiter);
+  if (lease_controller_.has_read_lease_record()) state_->readiness->meet(readiness::need::arbiter);
 }
 
 void node_actor::handle(context& self, node_input::drain& input) {
@@ -414,12 +414,12 @@ void node_actor::publish(context& self, ready& effects) {
     if (!members_->why_ended.empty()) state_->former_size = core_->membership_status().size_to_remember;
     state_->members.with([&](auto& snapshot) { snapshot = members_; });
   }
-  if (!effects.news.empty()) {
-    record_backoffs(*system_.kernel(), effects.news);
+  if (!effects.registrations.empty()) {
+    record_backoffs(*system_.kernel(), effects.registrations);
     // Iterate over a copy, because an observer may remove itself or others during the call.
     const auto observers = observers_;
     for (const auto& observer : observers) {
-      (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(effects.news); });
+      (void)call_user_code(self, "telling an observer", [&] { observer->handle_update(effects.registrations); });
     }
   }
   for (const member_event& event : effects.events) {
@@ -467,11 +467,11 @@ void node_actor::add_new_observers(context& self) {
 
 void node_actor::add_observer(context& self, const std::shared_ptr<registration_observer>& observer,
                               bool is_inherited) {
-  registration_news snapshot;
+  registration_update snapshot;
   snapshot.reopened = is_inherited;  // tells the observer that this actor system has joined a cluster again
   snapshot.changes = core_->registrations().all_registrations();
   for (const actor_node& node : core_->reported_unreachable()) {
-    snapshot.nodes.push_back({node, registration_news::reach::unreachable});
+    snapshot.nodes.push_back({node, registration_update::reach::unreachable});
   }
   // `serves` is false while a node with `keep_majority` cannot be sure of a majority. Report it only if the observer
   // may assume a wrong value. A new observer assumes true, but an observer from before a rejoin may last have heard
@@ -479,7 +479,7 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();
   snapshot.view = core_->view();
   observers_.push_back(observer);
-  (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(snapshot); });
+  (void)call_user_code(self, "telling an observer", [&] { observer->handle_update(snapshot); });
 }
 
 void node_actor::report_lost(const lost_message& message) const {

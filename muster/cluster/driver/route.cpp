@@ -31,11 +31,10 @@ std::shared_ptr<peer_link> route::link_to(const actor_node& peer) const {
   return link;
 }
 
-bool route::has_room(const actor_address& to) const {
+std::optional<actor_kernel::wait_key> route::backpressure(const actor_address& to) const {
   // Report room for an unreachable node, so that the sender does not wait: its `tell` fails anyway.
   const auto link = link_to(to.node);
-  const auto outcome = link ? link->check_room(to) : peer_link::outcome::unreachable;
-  return outcome != peer_link::outcome::full;
+  return link ? link->backpressure(to) : std::nullopt;
 }
 
 result<void> route::tell(const actor_address& to, const outbound_message& message) {

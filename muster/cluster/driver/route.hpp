@@ -15,7 +15,7 @@ class route final : public remote_route {
   explicit route(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}
 
   [[nodiscard]] result<void> tell(const actor_address& to, const outbound_message& message) override;
-  [[nodiscard]] bool has_room(const actor_address& to) const override;
+  [[nodiscard]] std::optional<actor_kernel::wait_key> backpressure(const actor_address& to) const override;
   void watch(const death_watch& watcher) override;
   void unwatch(const death_watch& watcher) override;
   void stop(const actor_address& address, stop_when when) override;

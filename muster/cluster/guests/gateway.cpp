@@ -63,20 +63,20 @@ void gateway::close() {
   stop();
 }
 
-bool gateway::handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name) {
+bool gateway::handle_frame(std::string_view connection, byte_view frame, std::string_view certificate_name) {
   const auto received = decode_signal(frame);
   if (!received) return false;
   const bool is_from_guest = is_guest_name(received->from.name);
-  if (is_from_guest ? line.empty() : !allows_name(certificate_name, received->from.name)) return false;
+  if (is_from_guest ? connection.empty() : !allows_name(certificate_name, received->from.name)) return false;
   const auto ways = received->content.kind == signal_kind::to_guest ? running() : start();
   if (!ways) return true;
-  is_from_guest ? ways->handle_from_guest(std::string{line}, *received, certificate_name)
+  is_from_guest ? ways->handle_from_guest(std::string{connection}, *received, certificate_name)
                 : ways->handle_from_member(*received);
   return true;
 }
 
-void gateway::handle_line_ended(std::string_view line) const {
-  if (const auto ways = running()) ways->handle_line_ended(line);
+void gateway::handle_guest_connection_ended(std::string_view connection) const {
+  if (const auto ways = running()) ways->handle_guest_connection_ended(connection);
 }
 
 std::shared_ptr<peer_link> gateway::link_to(const actor_node& guest) {
@@ -90,13 +90,13 @@ bool gateway::tell(node_message&& message) const {
 }
 
 void gateway::handle_effects(const node_core& core, const ready& effects) {
-  if (effects.news.new_identity) return stop();  // after a rejoin, the old links to guests are invalid
-  const bool has_member_news = effects.members_changed || !effects.news.nodes.empty();
-  const auto ways = has_member_news || !effects.news.changes.empty() ? running() : nullptr;
-  if (!ways || ways->line_count() == 0) return;
+  if (effects.registrations.new_identity) return stop();  // after a rejoin, the old links to guests are invalid
+  const bool has_member_update = effects.members_changed || !effects.registrations.nodes.empty();
+  const auto ways = has_member_update || !effects.registrations.changes.empty() ? running() : nullptr;
+  if (!ways || ways->connection_count() == 0) return;
   if (core.view() != view_state::complete) return ways->dismiss_all("the member has lost contact with its cluster");
-  tell(node_input::about_guests{
-      cluster_changed{has_member_news ? std::optional{list_members(core)} : std::nullopt, effects.news.changes}});
+  tell(node_input::about_guests{cluster_changed{has_member_update ? std::optional{list_members(core)} : std::nullopt,
+                                                effects.registrations.changes}});
 }
 
 void gateway::finish_sending(std::function<void()> on_done) const {
@@ -112,7 +112,7 @@ bool gateway::has_callers() const {
 gateway_metrics gateway::metrics() const {
   const auto ways = running();
   if (!ways) return {.limit = options_.guests_max};
-  return {ways->line_count(), options_.guests_max, ways->refusal_count(), ways->backlog_bytes()};
+  return {ways->connection_count(), options_.guests_max, ways->refusal_count(), ways->backlog_bytes()};
 }
 
 }  // namespace muster::cluster::guests

@@ -26,8 +26,8 @@ class gateway {
 
   /// Handles a frame from or for a guest. Returns false if the frame does not belong to the guest protocol, or if its
   /// sender is not allowed to send it.
-  [[nodiscard]] bool handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name);
-  void handle_line_ended(std::string_view line) const;
+  [[nodiscard]] bool handle_frame(std::string_view connection, byte_view frame, std::string_view certificate_name);
+  void handle_guest_connection_ended(std::string_view connection) const;
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
   /// Sends a message to the `gateway_actor`. Returns false if that actor is not running.
   bool tell(node_message&& message) const;

@@ -25,7 +25,8 @@ constexpr duration refusal_delay = 1s;
 constexpr duration silence_delay = 4s;
 constexpr std::size_t failures_max = 64;
 
-static_assert(reminder_interval + ping_interval + line_timeout + gateway_timeout + move_timeout < contact_timeout,
+static_assert(reminder_interval + ping_interval + guest_connection_timeout + gateway_timeout + move_timeout <
+                  contact_timeout,
               "contact_timeout is too short: a guest must give up its links before a member forgets the guest");
 
 }  // namespace
@@ -35,26 +36,27 @@ gateway_selector::gateway_selector(std::vector<std::string> seeds, instant now)
 
 void gateway_selector::handle_welcome(const welcomed& answer, instant now) {
   if (stage_ == stage::visiting) {
-    return answer.line == current_.line ? handle_traffic(now) : out_.disconnects.push_back(answer.line);
+    return answer.connection == current_.connection ? handle_traffic(now)
+                                                    : out_.disconnects.push_back(answer.connection);
   }
   // Ignore an answer that belongs to an earlier session. Also ignore it if this process was paused for so long that the
   // gateway may have closed the connection.
-  if (answer.visit != number() || now - next_call_ > line_timeout) return;
+  if (answer.visit != number() || now - next_call_ > guest_connection_timeout) return;
   stage_ = stage::visiting;
   current_ = answer;
   since_ = heard_at_ = next_reminder_ = now;
   next_call_ = now + ping_interval;
   failures_.clear();
-  std::erase(out_.disconnects, answer.line);
+  std::erase(out_.disconnects, answer.connection);
   out_.has_new_gateway = true;
 }
 
-void gateway_selector::handle_failure(const line_failed& failure, instant now) {
+void gateway_selector::handle_failure(const guest_connection_failed& failure, instant now) {
   if (stage_ == stage::visiting) {
-    if (failure.line != current_.line) return;
+    if (failure.connection != current_.connection) return;
     stage_ = stage::moving;
     ++current_.visit;
-    out_.disconnects.push_back(failure.line);
+    out_.disconnects.push_back(failure.connection);
     out_.has_new_gateway = false;
     call_count_ = 0;
     // Delay the next call if this session was very short. Otherwise a gateway that ends each session at once would be
@@ -65,7 +67,7 @@ void gateway_selector::handle_failure(const line_failed& failure, instant now) {
     return;
   }
   if (failures_.size() < failures_max) {
-    std::string& reason = failures_[failure.line];
+    std::string& reason = failures_[failure.connection];
     // A member closes the connection after it rejects a guest, which causes a second failure without a reason. Keep the
     // reason for the rejection.
     if (reason.empty() || !failure.reason.empty()) reason = failure.reason;
@@ -78,10 +80,10 @@ gateway_selector::effects gateway_selector::poll_effects(instant now) {
     // Time for which this process was paused does not count as silence from the gateway.
     const duration pause = now - next_call_;
     heard_at_ = std::min(now, heard_at_ + pause);
-    if (pause > line_timeout || now - heard_at_ >= gateway_timeout) {
-      handle_failure({current_.line, {}}, now);
+    if (pause > guest_connection_timeout || now - heard_at_ >= gateway_timeout) {
+      handle_failure({current_.connection, {}}, now);
     } else {
-      out_.calls.emplace_back(current_.line, signal_kind::ping);
+      out_.calls.emplace_back(current_.connection, signal_kind::ping);
       next_call_ = now + ping_retry;
       pinged_at_ = now;
     }
@@ -107,7 +109,7 @@ void gateway_selector::call_next_seed(instant now) {
   next_call_ = now + (ends_round ? std::clamp<duration>((now - since_) / 8, round_pause, ping_interval) : head_start);
 }
 
-std::string gateway_selector::obstacle(instant now) const {
+std::string gateway_selector::blocker(instant now) const {
   const bool is_seed_joining =
       std::ranges::any_of(failures_, [](const auto& failure) { return failure.second == not_joined_refusal; });
   const duration delay = failures_.size() >= seeds_.size() && !is_seed_joining ? refusal_delay : silence_delay;
@@ -115,8 +117,9 @@ std::string gateway_selector::obstacle(instant now) const {
   if (failures_.empty()) return "no seed has answered";
   std::vector<std::string> reasons;
   reasons.reserve(failures_.size());
-  for (const auto& [line, reason] : failures_) {
-    reasons.push_back(fmt::format("{}: {}", line, reason.empty() ? "it has closed the connection" : printable(reason)));
+  for (const auto& [connection, reason] : failures_) {
+    reasons.push_back(
+        fmt::format("{}: {}", connection, reason.empty() ? "it has closed the connection" : printable(reason)));
   }
   return fmt::format("no seed admits this guest ({})", fmt::join(reasons, "; "));
 }

@@ -23,7 +23,7 @@ class gateway_selector {
   gateway_selector(std::vector<std::string> seeds, instant now);
 
   void handle_welcome(const welcomed& answer, instant now);
-  void handle_failure(const line_failed& failure, instant now);
+  void handle_failure(const guest_connection_failed& failure, instant now);
   /// Counts any traffic from the gateway as a sign of life, because on a slow connection the answer to a ping may be
   /// queued behind much other data.
   void handle_traffic(instant now) noexcept { heard_at_ = now; }
@@ -46,7 +46,7 @@ class gateway_selector {
   /// The number of the guest's current session with a gateway or, between sessions, of the next one.
   [[nodiscard]] std::uint64_t number() const noexcept { return current_.visit; }
   /// Why the guest has no gateway. Empty if it has one, or if the seeds have not yet had enough time to answer.
-  [[nodiscard]] std::string obstacle(instant now) const;
+  [[nodiscard]] std::string blocker(instant now) const;
 
  private:
   enum class stage : std::uint8_t { away, visiting, moving };
@@ -55,7 +55,7 @@ class gateway_selector {
 
   const std::vector<std::string> seeds_;
   stage stage_{stage::away};
-  welcomed current_{.line = {}, .gateway = {}, .visit = 1};
+  welcomed current_{.connection = {}, .gateway = {}, .visit = 1};
   std::size_t next_seed_{0};
   std::size_t call_count_{0};  // the number of calls to seeds since the guest last had a gateway
   // For each connection that has failed since the guest last had a gateway, the reason.

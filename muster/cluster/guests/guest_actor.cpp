@@ -8,9 +8,9 @@
 #include "muster/actor/kernel/work_drain.hpp"
 #include "muster/base/overloaded.hpp"
 #include "muster/base/prng.hpp"
+#include "muster/cluster/guests/connection_reader.hpp"
 #include "muster/cluster/guests/gateway_selector.hpp"
 #include "muster/cluster/guests/guest_listeners.hpp"
-#include "muster/cluster/guests/line_reader.hpp"
 #include "muster/cluster/guests/tunnel_actor.hpp"
 #include "muster/cluster/wire/path_messages.hpp"
 #include "muster/membership/bounds.hpp"
@@ -23,7 +23,7 @@ class guest_actor final : public tunnel_actor {
  public:
   guest_actor(std::reference_wrapper<actor_system> system, options settings, actor_node self,
               std::shared_ptr<node_state> state, std::shared_ptr<const arrivals> incoming,
-              std::shared_ptr<transport> over, std::shared_ptr<line_reader> reader)
+              std::shared_ptr<transport> over, std::shared_ptr<connection_reader> reader)
       : tunnel_actor{system, std::move(settings), std::move(self), std::move(state), std::move(incoming)},
         over_{std::move(over)},
         reader_{std::move(reader)} {}
@@ -32,9 +32,9 @@ class guest_actor final : public tunnel_actor {
     tunnel_actor::on_stop(self);
     if (const welcomed* const visit = selector_.current()) {
       contacted_.erase(visit->gateway.name);
-      for (const std::string& member : contacted_) write(visit->line, signal_kind::bye, member);
+      for (const std::string& member : contacted_) write(visit->connection, signal_kind::bye, member);
       // Send `bye` to the gateway last, because that ends the session through which the other members are notified.
-      write(visit->line, signal_kind::bye, visit->gateway.name);
+      write(visit->connection, signal_kind::bye, visit->gateway.name);
     }
     view_.end();
     listeners_.publish(view_.poll_effects());
@@ -70,7 +70,7 @@ class guest_actor final : public tunnel_actor {
 
   void handle(context& self, any_input& content) {
     std::visit(overloaded{[&](welcomed& answer) { selector_.handle_welcome(answer, self.now()); },
-                          [&](line_failed& failure) { selector_.handle_failure(failure, self.now()); },
+                          [&](guest_connection_failed& failure) { selector_.handle_failure(failure, self.now()); },
                           [&](sought& question) { (void)send_frame(question.member, {}); },
                           [&](key_wanted& wanted) { view_.follow(wanted.key); },
                           [&](keys_wanted& wanted) { view_.list_keys(std::move(wanted)); }, [](auto&) {}},
@@ -89,7 +89,7 @@ class guest_actor final : public tunnel_actor {
 
   void handle_lost_notice(const actor_node& peer) override {
     const welcomed* const visit = selector_.current();
-    if (visit != nullptr && visit->gateway == peer) reader_->handle_connection_lost(visit->line);
+    if (visit != nullptr && visit->gateway == peer) reader_->handle_connection_lost(visit->connection);
   }
 
   // --- leaving ---
@@ -115,8 +115,8 @@ class guest_actor final : public tunnel_actor {
   instant advance(context& self) override {
     if (reader_->take_traffic()) selector_.handle_traffic(self.now());
     const gateway_selector::effects effects = selector_.poll_effects(self.now());
-    for (const std::string& line : effects.disconnects) over_->disconnect(line);
-    for (const auto& [line, kind] : effects.calls) write(line, kind, selector_.last_gateway());
+    for (const std::string& connection : effects.disconnects) over_->disconnect(connection);
+    for (const auto& [connection, kind] : effects.calls) write(connection, kind, selector_.last_gateway());
     if (effects.has_lost_cluster) view_.handle_lost_cluster();
     if (effects.has_new_gateway) {
       update_links(self);
@@ -125,17 +125,17 @@ class guest_actor final : public tunnel_actor {
     if (effects.reminds_members) {
       for (const std::string& member : contacted_) (void)send_frame(member, {});
     }
-    if (std::string obstacle = selector_.obstacle(self.now()); obstacle != view_.snapshot().why_no_gateway) {
-      self.write(obstacle.empty() ? event{severity::warning, "gateway_found"}
-                                        .with("node", self_.name)
-                                        .with("message", "this guest has reached a gateway; no action is needed")
-                                  : event{severity::warning, "gateway_missing"}
-                                        .with("node", self_.name)
-                                        .with("why", obstacle)
-                                        .with("message",
-                                              "this guest cannot reach the cluster, and keeps trying; check --seed and "
-                                              "that the seeds are running"));
-      view_.set_obstacle(std::move(obstacle));
+    if (std::string blocker = selector_.blocker(self.now()); blocker != view_.snapshot().why_no_gateway) {
+      self.write(blocker.empty() ? event{severity::warning, "gateway_found"}
+                                       .with("node", self_.name)
+                                       .with("message", "this guest has reached a gateway; no action is needed")
+                                 : event{severity::warning, "gateway_missing"}
+                                       .with("node", self_.name)
+                                       .with("why", blocker)
+                                       .with("message",
+                                             "this guest cannot reach the cluster, and keeps trying; check --seed and "
+                                             "that the seeds are running"));
+      view_.set_blocker(std::move(blocker));
     }
     apply_view(self);
     return selector_.next_deadline();
@@ -182,16 +182,17 @@ class guest_actor final : public tunnel_actor {
     const welcomed* const visit = selector_.current();
     if (visit == nullptr) return send_outcome::refused;
     contacted_.insert(peer);
-    return write(visit->line, signal_kind::to_member, peer, frame);
+    return write(visit->connection, signal_kind::to_member, peer, frame);
   }
 
-  send_outcome write(const std::string& line, signal_kind kind, std::string_view member = {}, byte_view body = {}) {
+  send_outcome write(const std::string& connection, signal_kind kind, std::string_view member = {},
+                     byte_view body = {}) {
     const signal content{kind, selector_.number(), self_.name, self_.incarnation.value(), member, body};
-    return over_->send(line, channel::actors, encode_signal(cluster_key_, self_, content));
+    return over_->send(connection, channel::actors, encode_signal(cluster_key_, self_, content));
   }
 
   const std::shared_ptr<transport> over_;
-  const std::shared_ptr<line_reader> reader_;
+  const std::shared_ptr<connection_reader> reader_;
   const std::uint64_t cluster_key_{cluster_key(options_.cluster)};
   gateway_selector selector_{options_.seeds, system_.now()};
   guest_view view_{self_};
@@ -224,7 +225,7 @@ result<void> start_guest(actor_system& system, options settings, const attachmen
   // have to wait for a new gateway, or for a member to work off this guest's backlog.
   settings.drain_timeout = settings.link_timeout;
 
-  const auto reader = std::make_shared<line_reader>(self.name, state, incoming);
+  const auto reader = std::make_shared<connection_reader>(self.name, state, incoming);
   if (auto started = dependencies.over->start(reader); !started) return fail(std::move(started).error());
   state->members.with(
       [&](auto& snapshot) { snapshot = std::make_shared<member_snapshot>(guest_view{self}.snapshot()); });

@@ -34,11 +34,11 @@ void guest_listeners::publish(const guest_view::effects& effects) {
     for (const auto& subscriber : listeners_.subscribers) conflated_ref{subscriber}.tell({current, effects.events});
     notify_lease_holders(/*leave_guard=*/nullptr);
   }
-  if (effects.news.empty()) return;
-  record_backoffs(*state_.kernel.lock(), effects.news);
+  if (effects.registrations.empty()) return;
+  record_backoffs(*state_.kernel.lock(), effects.registrations);
   // Iterate over a copy, because an observer may remove itself during the call.
   for (const auto& observer : std::vector{listeners_.observers})
-    call_user_code("reading the registrations", [&] { observer->handle_news(effects.news); });
+    call_user_code("reading the registrations", [&] { observer->handle_update(effects.registrations); });
 }
 
 void guest_listeners::hand_over(std::function<void()> on_done) {
@@ -90,7 +90,7 @@ bool guest_listeners::is_reachable(const actor_node& node) const {
 
 void guest_listeners::observe(std::shared_ptr<registration_observer> observer) {
   listeners_.observers.push_back(observer);
-  observer->handle_news(view_.whole());
+  observer->handle_update(view_.whole());
 }
 
 void guest_listeners::stop_observing(const registration_observer& observer) {

@@ -9,7 +9,7 @@
 namespace muster::cluster::guests {
 namespace {
 
-using reach = registration_news::reach;
+using reach = registration_update::reach;
 
 gossip::change to_change(const std::string& key, const row& changed, bool is_removal) {
   using gossip::shared_text;
@@ -76,8 +76,8 @@ void guest_view::handle_lost_cluster() {
   for (auto& [key, followed] : keys_) set_complete(key, followed, false);
 }
 
-void guest_view::set_obstacle(std::string obstacle) {
-  snapshot_.why_no_gateway = std::move(obstacle);
+void guest_view::set_blocker(std::string blocker) {
+  snapshot_.why_no_gateway = std::move(blocker);
   out_.members_changed = true;
 }
 
@@ -102,7 +102,7 @@ void guest_view::set_members(member_list members, view_state view) {
                         state.address});
     }
     if (is_hidden != (before && before.mapped().is_hidden)) {
-      out_.news.nodes.push_back({state.node, is_hidden ? reach::unreachable : reach::reachable});
+      out_.registrations.nodes.push_back({state.node, is_hidden ? reach::unreachable : reach::reachable});
     }
     snapshot_.members.push_back(state);
   }
@@ -110,17 +110,17 @@ void guest_view::set_members(member_list members, view_state view) {
   for (const auto& [node, gone] : former) {
     out_.events.push_back(
         {gone.state.is_reachable ? member_event_kind::left : member_event_kind::removed, node, gone.state.address});
-    out_.news.nodes.push_back({node, reach::gone});
+    out_.registrations.nodes.push_back({node, reach::gone});
     for (auto& [key, followed] : keys_) {
       auto next = followed.rows.lower_bound({node, {}, 0, {}});
       for (; next != followed.rows.end() && next->node == node; next = followed.rows.erase(next)) {
-        out_.news.changes.push_back(to_change(key, *next, /*is_removal=*/true));
+        out_.registrations.changes.push_back(to_change(key, *next, /*is_removal=*/true));
       }
     }
   }
   std::ranges::move(events, std::back_inserter(out_.events));
   out_.members_changed = true;
-  if (std::exchange(snapshot_.view, view) != view) out_.news.view = view;
+  if (std::exchange(snapshot_.view, view) != view) out_.registrations.view = view;
 }
 
 // --- registrations ---
@@ -133,7 +133,7 @@ void guest_view::handle(key_rows rows) {
     if (rows.kind == part::more || rows.kind == part::last) {
       followed.arriving.insert(std::move(item));
     } else if (rows.kind == part::added ? followed.rows.insert(item).second : followed.rows.erase(item) != 0) {
-      out_.news.changes.push_back(to_change(rows.key, item, rows.kind == part::removed));
+      out_.registrations.changes.push_back(to_change(rows.key, item, rows.kind == part::removed));
     }
   }
   if (rows.kind != part::last) return;
@@ -151,30 +151,32 @@ void guest_view::handle(key_counts counts) {
 
 void guest_view::set_rows(const std::string& key, followed_key& followed, std::set<row> rows) {
   for (const row& known : followed.rows) {
-    if (!rows.contains(known)) out_.news.changes.push_back(to_change(key, known, /*is_removal=*/true));
+    if (!rows.contains(known)) out_.registrations.changes.push_back(to_change(key, known, /*is_removal=*/true));
   }
   for (const row& listed : rows) {
-    if (!followed.rows.contains(listed)) out_.news.changes.push_back(to_change(key, listed, /*is_removal=*/false));
+    if (!followed.rows.contains(listed)) {
+      out_.registrations.changes.push_back(to_change(key, listed, /*is_removal=*/false));
+    }
   }
   followed.rows = std::move(rows);
 }
 
 void guest_view::set_complete(const std::string& key, followed_key& followed, bool is_complete) {
   followed.is_complete = is_complete;
-  out_.news.followed_keys[gossip::shared_text{key}] = is_complete;
+  out_.registrations.followed_keys[gossip::shared_text{key}] = is_complete;
 }
 
-registration_news guest_view::whole() const {
-  registration_news news;
+registration_update guest_view::whole() const {
+  registration_update update;
   for (const auto& [key, followed] : keys_) {
-    for (const row& known : followed.rows) news.changes.push_back(to_change(key, known, /*is_removal=*/false));
-    if (followed.is_complete) news.followed_keys[gossip::shared_text{key}] = true;
+    for (const row& known : followed.rows) update.changes.push_back(to_change(key, known, /*is_removal=*/false));
+    if (followed.is_complete) update.followed_keys[gossip::shared_text{key}] = true;
   }
   for (const listed_member& listed : members_) {
-    if (listed.is_hidden) news.nodes.push_back({listed.state.node, reach::unreachable});
+    if (listed.is_hidden) update.nodes.push_back({listed.state.node, reach::unreachable});
   }
-  news.view = snapshot_.view;
-  return news;
+  update.view = snapshot_.view;
+  return update;
 }
 
 }  // namespace muster::cluster::guests

@@ -26,7 +26,7 @@ class guest_view {
   void handle(key_counts counts);
   /// Marks all members as unreachable, and the listings of all followed keys as incomplete.
   void handle_lost_cluster();
-  void set_obstacle(std::string obstacle);
+  void set_blocker(std::string blocker);
   void end();
 
   struct effects {
@@ -34,14 +34,14 @@ class guest_view {
     std::vector<request> requests;
     bool members_changed{false};
     std::vector<member_event> events;
-    registration_news news;
+    registration_update registrations;
   };
   [[nodiscard]] effects poll_effects() { return std::exchange(out_, {}); }
 
   [[nodiscard]] const member_snapshot& snapshot() const noexcept { return snapshot_; }
   [[nodiscard]] const member_list& members() const noexcept { return members_; }
   /// Returns everything that this guest knows as one set of changes, to initialise a new observer.
-  [[nodiscard]] registration_news whole() const;
+  [[nodiscard]] registration_update whole() const;
 
  private:
   struct followed_key {

@@ -39,36 +39,37 @@ relay::relay(const actor_system& system, options settings, actor_node self, std:
 
 // --- guests' connections ---
 
-void relay::handle_from_guest(const std::string& line, const received_signal& received,
+void relay::handle_from_guest(const std::string& connection, const received_signal& received,
                               std::string_view certificate_name) {
   const signal& content = received.content;
   if (content.kind == signal_kind::hello) {
-    if (const std::string reason = admit(line, received, certificate_name); !reason.empty()) {
+    if (const std::string reason = admit(connection, received, certificate_name); !reason.empty()) {
       ++refusal_count_;
-      return refuse(line, content.guest, reason);
+      return refuse(connection, content.guest, reason);
     }
   }
   const bool is_admitted = tables_.with([&](tables& locked) {
-    const auto found = locked.lines.find(line);
-    if (found == locked.lines.end() || found->second.guest != content.guest) return false;
-    found->second.expires_at = system_.now() + line_timeout;
+    const auto found = locked.connections.find(connection);
+    if (found == locked.connections.end() || found->second.guest != content.guest) return false;
+    found->second.expires_at = system_.now() + guest_connection_timeout;
     return true;
   });
-  if (!is_admitted) return refuse(line, content.guest, "the member no longer has a session for this guest");
+  if (!is_admitted) return refuse(connection, content.guest, "the member no longer has a session for this guest");
 
   if (content.kind == signal_kind::hello || content.kind == signal_kind::ping) {
-    write(line, {signal_kind::welcome, content.visit, content.guest});
+    write(connection, {signal_kind::welcome, content.visit, content.guest});
   } else if (content.kind != signal_kind::to_member && content.kind != signal_kind::bye) {
     return;
   } else if (content.member == self_.name) {
-    take(content, contact::stage::direct, line);
-    if (content.kind == signal_kind::bye) handle_line_ended(line);
+    take(content, contact::stage::direct, connection);
+    if (content.kind == signal_kind::bye) handle_guest_connection_ended(connection);
   } else if (const auto link = member_->link_to(std::string{content.member})) {
     write(link->settings().address, content);
   }
 }
 
-std::string relay::admit(const std::string& line, const received_signal& hello, std::string_view certificate_name) {
+std::string relay::admit(const std::string& connection, const received_signal& hello,
+                         std::string_view certificate_name) {
   const std::string_view guest = hello.content.guest;
   if (hello.from.cluster != cluster_key_) {
     return fmt::format(
@@ -88,41 +89,43 @@ std::string relay::admit(const std::string& line, const received_signal& hello, 
     return "the seed's name does not resolve, and the member at its last address may belong to another cluster";
   }
   return tables_.with([&](tables& locked) -> std::string {
-    if (locked.lines.size() >= options_.guests_max && !locked.lines.contains(line)) {
+    if (locked.connections.size() >= options_.guests_max && !locked.connections.contains(connection)) {
       return fmt::format("the member has reached its limit of {} guests (cluster.guests-max)", options_.guests_max);
     }
-    locked.lines.insert_or_assign(line, open_line{std::string{guest}, system_.now() + line_timeout});
+    locked.connections.insert_or_assign(connection,
+                                        open_connection{std::string{guest}, system_.now() + guest_connection_timeout});
     return {};
   });
 }
 
-void relay::refuse(const std::string& line, std::string_view guest, std::string_view reason) {
+void relay::refuse(const std::string& connection, std::string_view guest, std::string_view reason) {
   const bytes body{reason.begin(), reason.end()};
-  write(line, {.kind = signal_kind::refused, .guest = guest, .body = body});
-  handle_line_ended(line);
-  if (const auto over = member_->shared_transport.lock()) over->disconnect(line);
+  write(connection, {.kind = signal_kind::refused, .guest = guest, .body = body});
+  handle_guest_connection_ended(connection);
+  if (const auto over = member_->shared_transport.lock()) over->disconnect(connection);
 }
 
-void relay::handle_line_ended(std::string_view line) {
-  tables_.with([&](tables& locked) { locked.lines.erase(std::string{line}); });
+void relay::handle_guest_connection_ended(std::string_view connection) {
+  tables_.with([&](tables& locked) { locked.connections.erase(std::string{connection}); });
 }
 
 void relay::dismiss(const std::string& guest, std::string_view reason) {
-  if (const std::string line = line_of(guest); !line.empty()) refuse(line, guest, reason);
+  if (const std::string connection = connection_of(guest); !connection.empty()) refuse(connection, guest, reason);
 }
 
 void relay::dismiss_all(std::string_view reason) {
-  for (const auto& [line, open] : tables_.with([](const tables& locked) { return locked.lines; })) {
-    refuse(line, open.guest, reason);
+  for (const auto& [connection, open] : tables_.with([](const tables& locked) { return locked.connections; })) {
+    refuse(connection, open.guest, reason);
   }
 }
 
-std::string relay::line_of(std::string_view guest) const {
+std::string relay::connection_of(std::string_view guest) const {
   return tables_.with([&](const tables& locked) -> std::string {
     const auto found = locked.contacts.find(guest);
     if (found == locked.contacts.end() || found->second.way != contact::stage::direct) return {};
-    const auto line = locked.lines.find(found->second.address);
-    return line != locked.lines.end() && line->second.guest == guest ? line->first : std::string{};
+    const auto connection = locked.connections.find(found->second.address);
+    return connection != locked.connections.end() && connection->second.guest == guest ? connection->first
+                                                                                       : std::string{};
   });
 }
 
@@ -130,12 +133,12 @@ bool relay::is_gateway_of(const std::string& guest, std::uint64_t visit) const {
   return tables_.with([&](const tables& locked) {
     const auto found = locked.contacts.find(guest);
     return found != locked.contacts.end() && found->second.visit == visit &&
-           locked.lines.contains(found->second.address);
+           locked.connections.contains(found->second.address);
   });
 }
 
-std::size_t relay::line_count() const {
-  return tables_.with([](const tables& locked) { return locked.lines.size(); });
+std::size_t relay::connection_count() const {
+  return tables_.with([](const tables& locked) { return locked.connections.size(); });
 }
 
 // --- contacts ---
@@ -145,7 +148,7 @@ void relay::handle_from_member(const received_signal& received) {
   const auto sender = member_->link_to(std::string{received.from.name});
   if (!sender || received.from.cluster != cluster_key_) return;
   if (content.kind != signal_kind::to_guest) return take(content, contact::stage::relayed, sender->settings().address);
-  if (const std::string line = line_of(content.guest); !line.empty()) write(line, content);
+  if (const std::string connection = connection_of(content.guest); !connection.empty()) write(connection, content);
 }
 
 void relay::take(const signal& content, contact::stage way, const std::string& address) {
@@ -204,7 +207,7 @@ send_outcome relay::send(const std::string& guest, byte_view frame) {
     const auto found = locked.contacts.find(guest);
     if (found == locked.contacts.end()) return {};
     const contact& known = found->second;
-    return known.way == contact::stage::relayed || locked.lines.contains(known.address) ? known.address : "";
+    return known.way == contact::stage::relayed || locked.connections.contains(known.address) ? known.address : "";
   });
   if (address.empty()) return send_outcome::refused;
   return write(address, {.kind = signal_kind::to_guest, .guest = guest, .member = self_.name, .body = frame});
@@ -222,8 +225,8 @@ std::vector<actor_node> relay::sweep() {
   std::vector<std::string> missing;
   std::vector<actor_node> forgotten;
   tables_.with([&](tables& locked) {
-    for (const auto& [line, open] : locked.lines) {
-      if (open.expires_at <= now) silent.emplace_back(line, open.guest);
+    for (const auto& [connection, open] : locked.connections) {
+      if (open.expires_at <= now) silent.emplace_back(connection, open.guest);
     }
     for (auto next = locked.contacts.begin(); next != locked.contacts.end();) {
       contact& known = next->second;
@@ -240,8 +243,8 @@ std::vector<actor_node> relay::sweep() {
       ++next;
     }
   });
-  for (const auto& [line, guest] : silent) {
-    refuse(line, guest, "the member has closed the session, because this guest stopped sending heartbeats");
+  for (const auto& [connection, guest] : silent) {
+    refuse(connection, guest, "the member has closed the session, because this guest stopped sending heartbeats");
   }
   for (const std::string& guest : missing) seek(guest);
   return forgotten;

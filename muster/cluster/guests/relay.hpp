@@ -22,9 +22,10 @@ class relay {
   relay(const actor_system& system, options settings, actor_node self, std::shared_ptr<node_state> member,
         std::shared_ptr<node_state> links, std::shared_ptr<const arrivals> incoming);
 
-  void handle_from_guest(const std::string& line, const received_signal& received, std::string_view certificate_name);
+  void handle_from_guest(const std::string& connection, const received_signal& received,
+                         std::string_view certificate_name);
   void handle_from_member(const received_signal& received);
-  void handle_line_ended(std::string_view line);
+  void handle_guest_connection_ended(std::string_view connection);
 
   /// Returns the link to a guest, or null if the guest is gone. For an unknown guest, it creates the link and asks all
   /// members for the route.
@@ -38,13 +39,13 @@ class relay {
   [[nodiscard]] std::vector<actor_node> sweep();
 
   [[nodiscard]] bool is_gateway_of(const std::string& guest, std::uint64_t visit) const;
-  [[nodiscard]] std::size_t line_count() const;
+  [[nodiscard]] std::size_t connection_count() const;
   [[nodiscard]] std::size_t backlog_bytes() const noexcept { return *backlog_bytes_; }
   [[nodiscard]] std::uint64_t refusal_count() const noexcept { return refusal_count_; }
   [[nodiscard]] const std::shared_ptr<node_state>& links() const noexcept { return links_; }
 
  private:
-  struct open_line {
+  struct open_connection {
     std::string guest;
     instant expires_at;
   };
@@ -63,20 +64,20 @@ class relay {
     instant expires_at{};
   };
   struct tables {
-    std::map<std::string, open_line, std::less<>> lines;
+    std::map<std::string, open_connection, std::less<>> connections;
     std::map<std::string, contact, std::less<>> contacts;
   };
 
   /// Admits the guest and returns an empty string, or returns the reason for rejecting it.
-  [[nodiscard]] std::string admit(const std::string& line, const received_signal& hello,
+  [[nodiscard]] std::string admit(const std::string& connection, const received_signal& hello,
                                   std::string_view certificate_name);
-  void refuse(const std::string& line, std::string_view guest, std::string_view reason);
+  void refuse(const std::string& connection, std::string_view guest, std::string_view reason);
   /// Handles a guest's frame that is addressed to this member, and records the route back to the guest.
   void take(const signal& content, contact::stage way, const std::string& address);
   /// Returns this member's record of the guest. For an unknown guest, creates the record and a link. Returns null if
   /// there are too many records, or if the `gateway_actor` is not running.
   [[nodiscard]] contact* add_contact(tables& locked, const actor_node& guest) const;
-  [[nodiscard]] std::string line_of(std::string_view guest) const;
+  [[nodiscard]] std::string connection_of(std::string_view guest) const;
   void seek(const std::string& guest) const;
   send_outcome write(const std::string& address, const signal& content) const;
 

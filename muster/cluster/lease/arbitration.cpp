@@ -59,7 +59,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   }
   if (is_conflict) return;
   if (!answer) return set_failure(answer.error().message);
-  auto parsed = answer->value.empty() ? roster{} : parse_roster(answer->value);
+  auto parsed = answer->value.empty() ? lease_record{} : parse_lease_record(answer->value);
   if (!parsed) {
     return set_failure(
         "the arbiter's record is not a roster (a list of hosts) that this version of Muster can read; check that no "
@@ -67,7 +67,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   }
 
   if (std::exchange(record_, *answer) != *answer || !unchanged_since_) unchanged_since_ = now;
-  roster_ = *std::move(parsed);
+  lease_record_ = *std::move(parsed);
   answered_call_ = call_count_;
   std::erase_if(lately_reached_, [&](const auto& item) { return item.second <= answered_call_; });
   update_timers(now);
@@ -85,7 +85,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
 void arbitration::set_failure(std::string message) {
   // Restart the wait for the listed nodes to prove that they are alive (the roll call), because the same arbiter
   // failure may have kept them from answering.
-  if (roster_.has_roll_call) unchanged_since_.reset();
+  if (lease_record_.has_roll_call) unchanged_since_.reset();
   if (message != failure_) {
     log_.push_back(event{severity::warning, "roster_unavailable"}
                        .with("why", message)
@@ -108,8 +108,8 @@ void arbitration::give_up_entry(instant removable_at) {
 }
 
 void arbitration::update_lease(instant sent_at, instant now) {
-  const auto& entries = roster_.entries;
-  may_be_listed_ = std::ranges::count(entries, self_, &roster::entry::node) > 0;
+  const auto& entries = lease_record_.entries;
+  may_be_listed_ = std::ranges::count(entries, self_, &lease_record::entry::node) > 0;
   if (std::ranges::any_of(entries, [&](const auto& entry) { return entry.stamp == own_entry_ && !entry.is_evicted; })) {
     // Count the lease from when the call was sent. The entry was active then, but may have been evicted long before the
     // answer arrived.
@@ -122,7 +122,7 @@ void arbitration::update_lease(instant sent_at, instant now) {
 void arbitration::update_timers(instant now) {
   auto former_removable = std::exchange(removable_at_, {});
   auto former_out_of_reach = std::exchange(out_of_reach_since_, {});
-  for (const auto& entry : roster_.entries) {
+  for (const auto& entry : lease_record_.entries) {
     if (former_removable.contains(entry.stamp)) {
       removable_at_.insert(former_removable.extract(entry.stamp));
     } else if (entry.node == self_ && entry.stamp != own_entry_) {
@@ -142,15 +142,17 @@ void arbitration::update_timers(instant now) {
 
 // --- decisions ---
 
-bool arbitration::is_out_of_reach(const roster::entry& entry) const {
+bool arbitration::is_out_of_reach(const lease_record::entry& entry) const {
   return !entry.is_evicted && !reachable_.contains(entry.node) && !removable_at_.contains(entry.stamp);
 }
 
-std::optional<roster> arbitration::decide(instant now) {
-  const roster_stamp stamp{random_()};
-  if (record_.value.empty()) return wants_lease_ ? std::optional{roster{.stamp = stamp, .is_new = true}} : std::nullopt;
-  if (roster_.is_new && now < *unchanged_since_ + with_clock_margin(lease_)) return std::nullopt;
-  roster next = roster_;
+std::optional<lease_record> arbitration::decide(instant now) {
+  const lease_record_stamp stamp{random_()};
+  if (record_.value.empty()) {
+    return wants_lease_ ? std::optional{lease_record{.stamp = stamp, .is_new = true}} : std::nullopt;
+  }
+  if (lease_record_.is_new && now < *unchanged_since_ + with_clock_margin(lease_)) return std::nullopt;
+  lease_record next = lease_record_;
   next.is_new = false;
   std::erase_if(next.entries, [&](const auto& entry) {
     const auto found = removable_at_.find(entry.stamp);
@@ -162,18 +164,18 @@ std::optional<roster> arbitration::decide(instant now) {
   } else if (wants_lease_) {
     try_enter(next, stamp, now);
   }
-  if (next == roster_) return std::nullopt;
+  if (next == lease_record_) return std::nullopt;
   next.stamp = stamp;
   return next;
 }
 
 // Evicts the listed nodes that have stayed unreachable. In a partition, the first side to write wins, whatever its
 // size. The delays only favour the larger side or, in a tie, the side with the oldest entry. They also give this node
-// time to learn of a new member that is already in the roster.
-void arbitration::evict_unreachable(roster& next, instant now) const {
-  const auto& oldest = *std::ranges::find(next.entries, false, &roster::entry::is_evicted);
+// time to learn of a new member that is already in the lease record.
+void arbitration::evict_unreachable(lease_record& next, instant now) const {
+  const auto& oldest = *std::ranges::find(next.entries, false, &lease_record::entry::is_evicted);
   const auto missing = std::ssize(out_of_reach_since_);
-  const auto present = std::ranges::count(next.entries, false, &roster::entry::is_evicted) - missing;
+  const auto present = std::ranges::count(next.entries, false, &lease_record::entry::is_evicted) - missing;
   const bool is_favoured = present == missing ? !is_out_of_reach(oldest) : present > missing;
   const duration delay = is_favoured ? interval() : 3 * interval();
   for (auto& entry : next.entries) {
@@ -181,11 +183,11 @@ void arbitration::evict_unreachable(roster& next, instant now) const {
   }
 }
 
-// Adds this node to the roster, if possible. An unlisted node must not disturb a working side of a partition. So it
-// first asks the listed nodes to prove that they are alive (`roster::has_roll_call`), and evicts unreachable nodes only
-// if none of them answers.
-void arbitration::try_enter(roster& next, roster_stamp stamp, instant now) {
-  if (std::ranges::count(next.entries, self_, &roster::entry::node) > 0) return;
+// Adds this node to the lease record, if possible. An unlisted node must not disturb a working side of a partition. So
+// it first asks the listed nodes to prove that they are alive (`lease_record::has_roll_call`), and evicts unreachable
+// nodes only if none of them answers.
+void arbitration::try_enter(lease_record& next, lease_record_stamp stamp, instant now) {
+  if (std::ranges::count(next.entries, self_, &lease_record::entry::node) > 0) return;
   const duration unchanged_for = now - *unchanged_since_;
   const bool is_abandoned = next.has_roll_call && unchanged_for >= lease_ / 2;
   if (!out_of_reach_since_.empty() && !is_abandoned) {
@@ -205,7 +207,7 @@ arbitration::effects arbitration::poll_effects(instant now) {
   effects out{.call = {}, .log = std::exchange(log_, {})};
   if (!can_call() || now < next_call_at_) return out;
   // Forget the recently lost members if this node has no valid lease. That is safe, because a new lease requires a
-  // fresh roster, which shows whether those members may still be running actors.
+  // fresh lease record, which shows whether those members may still be running actors.
   if (expiry_ <= now) lately_reached_.clear();
   ++call_count_;
   sent_at_ = now;
@@ -221,21 +223,22 @@ instant arbitration::next_deadline(instant now) const noexcept {
 
 std::set<actor_node> arbitration::possible_owners() const {
   std::set<actor_node> nodes;
-  for (const auto& entry : roster_.entries) nodes.insert(entry.node);
+  for (const auto& entry : lease_record_.entries) nodes.insert(entry.node);
   for (const auto& [node, call] : lately_reached_) nodes.insert(node);
   nodes.erase(self_);
   return nodes;
 }
 
-std::string arbitration::obstacle() const {
+std::string arbitration::blocker() const {
   if (!wants_lease_) return {};
   if (!failure_.empty()) return "this node cannot get a lease from the arbiter: " + failure_;
-  if (roster_.is_new) {
+  if (lease_record_.is_new) {
     return "the arbiter's record is new, so this node waits until any earlier leases have expired "
            "(cluster.arbiter.lease)";
   }
-  const auto other = std::ranges::find_if(roster_.entries, [&](const auto& entry) { return is_out_of_reach(entry); });
-  if (other == roster_.entries.end()) return "this node is waiting for a lease from the arbiter";
+  const auto other =
+      std::ranges::find_if(lease_record_.entries, [&](const auto& entry) { return is_out_of_reach(entry); });
+  if (other == lease_record_.entries.end()) return "this node is waiting for a lease from the arbiter";
   return fmt::format(
       "the arbiter lists the host {}, which this node cannot reach; check that host and the network to it",
       other->node.name);

@@ -8,19 +8,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The node `anna_` has entered an empty roster. The tests play the arbiter and the other nodes.
+/// The node `anna_` has entered an empty lease record. The tests play the arbiter and the other nodes.
 class arbitrated_node : public ::testing::Test {
  protected:
   arbitrated_node() {
-    store(to_text(roster{}));
+    store(to_text(lease_record{}));
     core_.handle_self(anna_, /*wants_lease=*/true, now_);
     core_.handle_reachable({anna_, bert_});
     run(1s);
   }
 
   void store(std::string value) { record_ = {std::to_string(++write_count_), std::move(value)}; }
-  [[nodiscard]] roster stored() const { return parse_roster(record_.value).value(); }
-  void add_entry(const roster::entry& entry) {
+  [[nodiscard]] lease_record stored() const { return parse_lease_record(record_.value).value(); }
+  void add_entry(const lease_record::entry& entry) {
     auto content = stored();
     content.entries.push_back(entry);
     store(to_text(content));
@@ -63,7 +63,7 @@ TEST_F(arbitrated_node, counts_its_lease_from_the_call_and_not_from_the_answer) 
 }
 
 TEST_F(arbitrated_node, waits_for_the_evicted_nodes_own_lease_and_a_margin) {
-  add_entry({bert_, roster_stamp{2}, 30s, /*is_evicted=*/true});
+  add_entry({bert_, lease_record_stamp{2}, 30s, /*is_evicted=*/true});
   run(33s);
   EXPECT_EQ(core_.possible_owners(), std::set{bert_});
   run(1s);
@@ -116,7 +116,7 @@ TEST_F(arbitrated_node, leaves_a_foreign_record_alone) {
   run(60s);
   EXPECT_EQ(record_.value, "holder Master\n");
   EXPECT_FALSE(has_lease());
-  EXPECT_THAT(core_.obstacle(), ::testing::HasSubstr("cluster.arbiter.key"));
+  EXPECT_THAT(core_.blocker(), ::testing::HasSubstr("cluster.arbiter.key"));
 }
 
 TEST_F(arbitrated_node, logs_a_lasting_failure_once) {

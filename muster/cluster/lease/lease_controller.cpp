@@ -6,7 +6,7 @@
 
 namespace muster::cluster {
 
-void lease_controller::add(actor_ref<lease_news> lease_holder) {
+void lease_controller::add(actor_ref<lease_update> lease_holder) {
   lease_holders_.push_back(std::move(lease_holder));
   update_lease();
   notify_lease_holders();
@@ -20,10 +20,10 @@ void lease_controller::handle_connection_refused(std::string_view address) {
   if (lease_holders_.empty()) return;
   const auto snapshot = core_.members();
   const auto found = std::ranges::find(snapshot->members, address, &member::address);
-  const bool is_news = found == snapshot->members.end()
-                           ? handle_vacated(address)
-                           : refusing_.insert_or_assign(found->node, clock_.now()).second && !found->is_reachable;
-  if (is_news) notify_lease_holders();
+  const bool is_new = found == snapshot->members.end()
+                          ? handle_vacated(address)
+                          : refusing_.insert_or_assign(found->node, clock_.now()).second && !found->is_reachable;
+  if (is_new) notify_lease_holders();
 }
 
 bool lease_controller::handle_vacated(std::string_view address) {
@@ -46,7 +46,7 @@ void lease_controller::set_holds_readiness(bool holds_readiness) {
 }
 
 void lease_controller::handle_effects(const ready& effects) {
-  if (lease_holders_.empty() || (!effects.members_changed && effects.news.nodes.empty())) return;
+  if (lease_holders_.empty() || (!effects.members_changed && effects.registrations.nodes.empty())) return;
   for (const member_event& change : effects.events) {
     // A member that has stayed reachable for long after a refusal had not exited.
     const auto refusal = refusing_.extract(change.node);
@@ -141,17 +141,17 @@ void lease_controller::notify_lease_holders() {
   // `silenced` lists the members whose work the lease holders may take over. If this node has lost the majority,
   // `serves()` is false and `reported_unreachable()` lists all other members, although they may still run their work.
   // So `silenced` stays empty in that case.
-  const lease_news update{.members = core_.members(),
-                          .silenced = core_.serves() ? core_.reported_unreachable() : std::set<actor_node>{},
-                          .lease = lease_,
-                          .leave_guard = leave_guard_.lock(),
-                          .seed_count = core_.seed_count(),
-                          .majority_delay = core_.majority_delay(),
-                          .message_bytes_max = core_.settings().frame_bytes_max,
-                          .dead = std::move(dead),
-                          .holds_readiness = holds_readiness_,
-                          .exited = std::exchange(exited_, {}),
-                          .host_lease_time = hosts_decide ? vote_time() : duration{0}};
+  const lease_update update{.members = core_.members(),
+                            .silenced = core_.serves() ? core_.reported_unreachable() : std::set<actor_node>{},
+                            .lease = lease_,
+                            .leave_guard = leave_guard_.lock(),
+                            .seed_count = core_.seed_count(),
+                            .majority_delay = core_.majority_delay(),
+                            .message_bytes_max = core_.settings().frame_bytes_max,
+                            .dead = std::move(dead),
+                            .holds_readiness = holds_readiness_,
+                            .exited = std::exchange(exited_, {}),
+                            .host_lease_time = hosts_decide ? vote_time() : duration{0}};
   if (!arbitration_) {
     for (const auto& lease_holder : lease_holders_) lease_holder.tell(update);
     return;
@@ -163,7 +163,7 @@ void lease_controller::notify_lease_holders() {
     lease_holder.tell(with_arbitration(update, std::string{lease_holder.path()}));
 }
 
-lease_news lease_controller::with_arbitration(lease_news update, const std::string& lease_holder_path) const {
+lease_update lease_controller::with_arbitration(lease_update update, const std::string& lease_holder_path) const {
   const auto first_call = first_calls_.find(lease_holder_path);
   const bool has_requested = first_call != first_calls_.end();
   if (!has_requested) update.request_lease = std::bind_front(on_lease_request_, lease_holder_path);
@@ -171,7 +171,7 @@ lease_news lease_controller::with_arbitration(lease_news update, const std::stri
   if (update.lease) {
     update.possible_owners = arbitration_->possible_owners();
   } else {
-    update.arbiter_obstacle = arbitration_->obstacle();
+    update.arbiter_blocker = arbitration_->blocker();
   }
   return update;
 }

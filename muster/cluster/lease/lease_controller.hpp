@@ -15,8 +15,8 @@
 namespace muster::cluster {
 
 /// Manages a cluster node's *lease holders*: system actors that run work which only one node may run at a time
-/// (lease_holder.hpp). It renews the lease that lets them run that work, and sends them `lease_news`. The node's actor
-/// owns the group. Internal to this folder.
+/// (lease_holder.hpp). It renews the lease that lets them run that work, and sends them `lease_update`. The node's
+/// actor owns the group. Internal to this folder.
 class lease_controller {
  public:
   /// `arbitrated` is null without an arbiter. Lease holders call `on_lease_request` with their path, on any thread.
@@ -28,8 +28,8 @@ class lease_controller {
         arbitration_{std::move(arbitrated)},
         on_lease_request_{std::move(on_lease_request)} {}
 
-  void add(actor_ref<lease_news> lease_holder);
-  [[nodiscard]] const std::vector<actor_ref<lease_news>>& lease_holders() const noexcept { return lease_holders_; }
+  void add(actor_ref<lease_update> lease_holder);
+  [[nodiscard]] const std::vector<actor_ref<lease_update>>& lease_holders() const noexcept { return lease_holders_; }
 
   /// Begins, extends or ends this node's lease, its permission to run singletons and entities. Call it after each input
   /// to the membership protocol.
@@ -64,17 +64,17 @@ class lease_controller {
   // Call the next four functions only if the node has an arbiter.
   void handle_lease_request(const std::string& lease_holder_path);
   void handle_answer(const result<arbiter::record>& answer);
-  [[nodiscard]] bool has_read_roster() const noexcept { return arbitration_->answered_call() != 0; }
+  [[nodiscard]] bool has_read_lease_record() const noexcept { return arbitration_->answered_call() != 0; }
   [[nodiscard]] arbitration::effects poll_arbitration() { return arbitration_->poll_effects(clock_.now()); }
 
  private:
   /// Begins, extends or ends the lease. Returns true if the lease has ended or a new lease has begun.
   bool update_lease();
-  /// Records that no removed member runs at this address any more. Returns true if that is news.
+  /// Records that no removed member runs at this address any more. Returns true if that was not known.
   bool handle_vacated(std::string_view address);
   [[nodiscard]] duration vote_time() const noexcept;
   void notify_lease_holders();
-  [[nodiscard]] lease_news with_arbitration(lease_news update, const std::string& lease_holder_path) const;
+  [[nodiscard]] lease_update with_arbitration(lease_update update, const std::string& lease_holder_path) const;
 
   const node_core& core_;
   const actor_executor& clock_;
@@ -84,11 +84,11 @@ class lease_controller {
   // The lease holder gets no lease until that call is answered, because an older answer may omit a node that took over
   // the work before the lease holder existed here.
   std::map<std::string, std::uint64_t> first_calls_;
-  std::vector<actor_ref<lease_news>> lease_holders_;
+  std::vector<actor_ref<lease_update>> lease_holders_;
   std::map<actor_node, instant> refusing_;  // the members that have refused a connection, and when they last did
   // The members that were removed without a proof of their exit, by address. The oldest is first.
   std::deque<std::pair<std::string, actor_node>> removed_;
-  std::set<actor_node> exited_;  // for the next `lease_news`
+  std::set<actor_node> exited_;  // for the next `lease_update`
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
   // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. The current `quorum_expiry` can

@@ -97,7 +97,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
   void handle_passed_on() noexcept override { is_used_ = true; }
 
-  std::string decode_for(actor_kernel::endpoint& receiver) noexcept override {
+  std::string decode_for(actor_kernel::ref_target& receiver) noexcept override {
     // A message that was sent to a path or a key lacks its receiver's exact address, so get that from `receiver`.
     const actor_address& address =
         receiver.incarnation() == to_->address.incarnation ? to_->address : address_of(receiver);
@@ -114,7 +114,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
  private:
-  void report(actor_kernel::endpoint& receiver, delivery_failure failure, const std::string& cause) const {
+  void report(actor_kernel::ref_target& receiver, delivery_failure failure, const std::string& cause) const {
     actor_kernel::kernel_state& kernel = *to_->owner->kernel_;
     const dead_letter_reason reason = reason_of(failure);
     std::vector<std::uint64_t> asks;
@@ -136,7 +136,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
 
   /// Returns the address of `receiver`, which is valid until this thread's next call. The object is reused to avoid
   /// allocating its strings.
-  [[nodiscard]] const actor_address& address_of(const actor_kernel::endpoint& receiver) const {
+  [[nodiscard]] const actor_address& address_of(const actor_kernel::ref_target& receiver) const {
     thread_local actor_address address;
     address.node = to_->address.node;
     address.path = receiver.path();
@@ -218,7 +218,7 @@ std::unique_ptr<actor_kernel::undecoded_message> arrivals::make_message(std::sha
   return std::make_unique<message>(std::move(to), item, arrival);
 }
 
-std::optional<delivery_failure> arrivals::offer(actor_kernel::endpoint* receiver,
+std::optional<delivery_failure> arrivals::offer(actor_kernel::ref_target* receiver,
                                                 std::unique_ptr<actor_kernel::undecoded_message>& item) const {
   switch (receiver != nullptr ? receiver->offer_undecoded(item, decoder_cell()) : tell_outcome::stopped) {
     case tell_outcome::accepted: return std::nullopt;

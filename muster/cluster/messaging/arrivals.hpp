@@ -37,7 +37,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   [[nodiscard]] static std::unique_ptr<actor_kernel::undecoded_message> make_message(
       std::shared_ptr<const destination> to, const links::message& item, instant arrival);
   /// Puts `item` into the receiver's mailbox. On failure, the caller keeps `item`. `receiver` may be null.
-  [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::endpoint* receiver,
+  [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::ref_target* receiver,
                                                       std::unique_ptr<actor_kernel::undecoded_message>& item) const;
   /// Decodes and delivers a message on the calling thread. Use it for the library's messages, whose codecs are fast,
   /// and for messages without a codec.

@@ -13,8 +13,8 @@ namespace muster::cluster {
 inline constexpr std::string_view backoff_key = "muster.backoff";
 
 /// Copies the changes under `backoff_key` to the table that the system's routers read.
-inline void record_backoffs(actor_kernel::kernel_state& kernel, const registration_news& news) {
-  for (const gossip::change& change : news.changes) {
+inline void record_backoffs(actor_kernel::kernel_state& kernel, const registration_update& update) {
+  for (const gossip::change& change : update.changes) {
     if (change.key.view() != backoff_key) continue;
     // A new path router does not know the incarnations of its actors yet.
     for (const actor_incarnation number : {actor_incarnation{change.entry.incarnation}, any_incarnation}) {

@@ -40,12 +40,12 @@ struct member_leaves {};
 // --- Inputs of a guest's actor. ---
 
 struct welcomed {
-  std::string line;
+  std::string connection;
   actor_node gateway;
   std::uint64_t visit{0};
 };
-struct line_failed {
-  std::string line;
+struct guest_connection_failed {
+  std::string connection;
   std::string reason;  ///< empty if the connection closed without a stated reason
 };
 struct sought {
@@ -60,6 +60,6 @@ struct keys_wanted {
 };
 
 using any_input = std::variant<late_traffic, guest_left, cluster_changed, looked_up, member_leaves, welcomed,
-                               line_failed, sought, key_wanted, keys_wanted>;
+                               guest_connection_failed, sought, key_wanted, keys_wanted>;
 
 }  // namespace muster::cluster::guests

@@ -32,7 +32,7 @@ class mark_signal final : public actor_kernel::envelope {
     link_->send_notice({.path = path_, .name = link_notice::credit}, links::encode(mark_));
   }
 
-  void deliver(actor_kernel::cell& to) override { mark_.capacity = to.intake().capacity(); }
+  void deliver(actor_kernel::cell& to) override { mark_.capacity = to.admission().capacity(); }
   [[nodiscard]] bool waits_with_messages() const noexcept override { return true; }
 
  private:
@@ -81,7 +81,7 @@ class batch_delivery {
  private:
   struct resolved_header {
     std::shared_ptr<const arrivals::destination> to;  ///< null unless the message is decoded in its receiver's turn
-    actor_kernel::endpoint_ptr receiver;
+    actor_kernel::ref_target_ptr receiver;
     bool is_incompatible{false};
     bool is_answer{false};
   };
@@ -89,7 +89,7 @@ class batch_delivery {
   [[nodiscard]] actor_address address_of(const links::message_header& to) const {
     return {link_->settings().self, std::string{to.path}, actor_incarnation{to.incarnation}};
   }
-  [[nodiscard]] actor_kernel::endpoint_ptr find(const links::message_header& to) const {
+  [[nodiscard]] actor_kernel::ref_target_ptr find(const links::message_header& to) const {
     return incoming_.kernel().find(to.path, actor_incarnation{to.incarnation});
   }
   [[nodiscard]] resolved_header resolve(const links::message_header& to) const {

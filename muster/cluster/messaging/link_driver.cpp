@@ -72,7 +72,8 @@ std::shared_ptr<peer_link> make_link(const options& settings, const node_state& 
       .codecs = state.codecs,
       .wake = [link_actor = std::move(link_actor)](
                   std::shared_ptr<peer_link> woken) { link_actor.tell(node_input::flush_link{std::move(woken)}); },
-      .quota = std::move(quota)});
+      .quota = std::move(quota),
+      .waits = &state.kernel.lock()->waits});
   if (is_guest_name(self.name) || link->leads_to_guest()) link->open();
   return link;
 }

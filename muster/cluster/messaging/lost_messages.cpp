@@ -38,7 +38,7 @@ void report_lost(actor_system& system, const lost_message& message) {
   if (message.reason == dead_letter_reason::may_have_arrived && !message.name.starts_with("muster.")) {
     system.kernel()->handle_cut_off();
   }
-  const actor_kernel::endpoint_ptr to{new dead_letter_target{system.kernel(), message.to}};
+  const actor_kernel::ref_target_ptr to{new dead_letter_target{system.kernel(), message.to}};
   system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason,
                                 message.cause);
   if (message.reason == dead_letter_reason::unsendable && !message.cause.empty()) {

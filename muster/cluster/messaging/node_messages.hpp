@@ -150,7 +150,7 @@ struct subscription {
 /// Adds a *lease holder*, which is an actor that runs singletons or entities.
 struct add_lease_holder {
   static constexpr bool skips_dead_letter = true;
-  actor_ref<lease_news> lease_holder;
+  actor_ref<lease_update> lease_holder;
 };
 /// A lease holder (an actor that runs singletons or entities) requests the node's lease, which permits it to run them.
 struct lease_requested {

@@ -34,7 +34,7 @@ class gateway;
 struct node_listeners {
   std::vector<std::shared_ptr<registration_observer>> observers;
   std::vector<actor_ref<member_news>> subscribers;
-  std::vector<actor_ref<lease_news>> lease_holders;
+  std::vector<actor_ref<lease_update>> lease_holders;
 };
 
 /// The state that a node shares with other threads. Internal to this folder.

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "muster/actor/kernel/wait_table.hpp"
 #include "muster/cluster/messaging/buffer_cache.hpp"
 #include "muster/cluster/shape.hpp"
 #include "muster/cluster/wire/frame.hpp"
@@ -160,29 +161,37 @@ peer_link::outcome peer_link::send_notice(const links::message_header& to, byte_
   });
 }
 
-peer_link::outcome peer_link::check_room(const actor_address& to) {
-  return update([&](shared_state& locked) {
-    if (locked.is_refused) return outcome::refused;
-    if (!locked.is_reachable) return outcome::unreachable;
+actor_kernel::wait_key peer_link::wait_key_of(std::string_view path, instant recheck_at) const {
+  return {setup_.waits, actor_kernel::wait_source(this), std::hash<std::string_view>{}(path), recheck_at};
+}
+
+void peer_link::wake_first_sender(std::string_view path) const {
+  if (const auto key = wait_key_of(path); key.table != nullptr) key.table->wake_first(key.source, key.detail);
+}
+
+std::optional<actor_kernel::wait_key> peer_link::backpressure(const actor_address& to) {
+  return update([&](shared_state& locked) -> std::optional<actor_kernel::wait_key> {
+    if (locked.is_refused || !locked.is_reachable) return std::nullopt;
     cores& parts = cores_of(locked);
     // Require enough free space for the largest possible message, but for no more than half of the link's capacity.
     const std::size_t next_bytes = std::min(setup_.message_bytes_max, setup_.held_bytes_max / 2);
     if (parts.out.held_bytes() + next_bytes > setup_.held_bytes_max ||
         parts.out.held_count() + spare_count > held_count_max) {
-      return outcome::full;
+      return wait_key_of(/*path=*/{});
     }
     // Report room for a path that is too long, so that the sender does not wait: its `tell` fails anyway.
-    if (to.path.size() > links::path_bytes_max) return outcome::accepted;
+    if (to.path.size() > links::path_bytes_max) return std::nullopt;
     links::credit_window& window = parts.windows.find_or_add(to.path);
     const bool is_over_budget = parts.windows.backlog_bytes() >= guest_budget_bytes && is_guest_name(setup_.self.name);
-    if (is_over_budget ? window.backlog_bytes() == 0 : window.has_room()) return outcome::accepted;
+    if (is_over_budget ? window.backlog_bytes() == 0 : window.has_room()) return std::nullopt;
     if (is_over_budget) {
       for (const auto& [path, mark] : parts.windows.mark_all(setup_.clock.now())) {
         add_mark(parts.out, {path, any_incarnation.value(), {}}, mark);
       }
     }
     add_mark(parts.out, {to.path, to.incarnation.value(), {}}, window.handle_waiting(setup_.clock.now()));
-    return outcome::full;
+    // The first waiting sender wakes when the next marks are due, and sends them by calling this function.
+    return wait_key_of(to.path, is_over_budget ? parts.windows.next_marks_at() : window.next_mark_at());
   });
 }
 
@@ -227,6 +236,7 @@ void peer_link::handle_packet(const links::packet& arrived, const batch_handler&
       });
     }
   });
+  wake_first_sender(/*path=*/{});  // the packet may have acknowledged messages
 }
 
 void peer_link::handle_credit(std::string_view path, const links::progress& credit) {
@@ -235,6 +245,7 @@ void peer_link::handle_credit(std::string_view path, const links::progress& cred
       locked.parts->windows.handle_credit(*window, credit);
     }
   });
+  wake_first_sender(path);
 }
 
 bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
@@ -314,8 +325,10 @@ void peer_link::handle_connection_lost() {
 }
 
 std::vector<links::loss> peer_link::take_losses() {
-  return state_.with(
+  auto losses = state_.with(
       [](shared_state& locked) { return locked.parts ? locked.parts->out.take_losses() : std::vector<links::loss>{}; });
+  if (setup_.waits != nullptr) setup_.waits->wake_each(actor_kernel::wait_source(this));
+  return losses;
 }
 
 void peer_link::open() {

@@ -13,6 +13,7 @@
 #include "muster/actor/actor_address.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/kernel/guarded.hpp"
+#include "muster/actor/kernel/wait_key.hpp"
 #include "muster/cluster/core/ready.hpp"
 #include "muster/cluster/messaging/guest_quota.hpp"
 #include "muster/cluster/node_names.hpp"
@@ -45,7 +46,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     std::shared_ptr<const inbound_codecs> codecs;  ///< supplies the byte layouts of message types; may be null
     /// Makes the node's actor call `flush`. That actor may run inline, on the calling thread.
     std::function<void(std::shared_ptr<peer_link>)> wake;
-    std::unique_ptr<guests::quota> quota{};  ///< null unless the peer is a guest
+    std::unique_ptr<guests::quota> quota{};    ///< null unless the peer is a guest
+    actor_kernel::wait_table* waits{nullptr};  ///< where senders wait for room; may be null
   };
   enum class outcome : std::uint8_t {
     accepted,
@@ -70,9 +72,9 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Sends a control message (a `link_notice`). Such messages have reserved capacity, and are accepted even if the peer
   /// is unreachable.
   outcome send_notice(const links::message_header& to, byte_view content, const links::ordering& order = {});
-  /// Returns `accepted` if there is room for a message to this actor. The first call for an actor starts flow control
-  /// (`links::credit_window`) for it.
-  [[nodiscard]] outcome check_room(const actor_address& to);
+  /// Says what a sender to this actor must wait for. Returns nothing if there is room, or if a `send` would fail
+  /// anyway. The first call for an actor starts flow control (`links::credit_window`) for it.
+  [[nodiscard]] std::optional<actor_kernel::wait_key> backpressure(const actor_address& to);
   [[nodiscard]] std::size_t held_bytes() const;
 
   // --- readers ---
@@ -121,6 +123,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] effects tick(instant now);
   void handle_not_sent(const links::packet& header);
   void handle_connection_lost();
+  /// Also wakes the senders that wait for room. So call it whenever the link has given up, even if it held no message.
   [[nodiscard]] std::vector<links::loss> take_losses();
 
   /// Opens the link, once the peer has offered or accepted it. The peer's first packet opens it too.
@@ -149,6 +152,9 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Calls `change` under the lock, and then wakes the node's actor if it has work.
   template <typename Change>
   auto update(Change&& change);
+  /// The queue of the senders that wait for the flow control window of `path`, or for the link itself if it is empty.
+  [[nodiscard]] actor_kernel::wait_key wait_key_of(std::string_view path, instant recheck_at = instant_never) const;
+  void wake_first_sender(std::string_view path) const;
   void announce_shape(links::sender& out, std::string_view name) const;
   [[nodiscard]] cores& cores_of(shared_state& locked) const;
   [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;

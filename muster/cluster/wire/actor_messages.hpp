@@ -6,7 +6,7 @@
 #include <string_view>
 #include <variant>
 
-#include "muster/actor/kernel/endpoint.hpp"
+#include "muster/actor/kernel/ref_target.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/delivery_failure.hpp"
@@ -108,6 +108,8 @@ struct actor_envelope {
   friend bool operator==(const actor_envelope&, const actor_envelope&) = default;
 };
 
+/// Encodes the version (1), `to`, `sequence`, a kind byte, and the message's fields. Incarnations, rounds and the
+/// sequence number are LEB128, and each text is preceded by its size. tests/golden/actors-1.hex has examples.
 [[nodiscard]] bytes encode(const actor_envelope& envelope);
 /// Parses an `actor_envelope`. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for
 /// malformed or oversized fields.

@@ -18,7 +18,8 @@ inline constexpr std::uint8_t link_version = 2;
 /// An upper bound on the size of a frame's header: version, layer, cluster key, length of the name, name, incarnation.
 inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10;
 
-/// Hashes a cluster's name. Every frame carries this key in `frame_header::cluster`.
+/// Hashes a cluster's name. Every frame carries this key in `frame_header::cluster`. It is the FNV-1a (64 bits) of the
+/// name, passed through the finalizer of splitmix64.
 [[nodiscard]] std::uint64_t cluster_key(std::string_view name) noexcept;
 
 /// The start of every frame. `layer` names the protocol of the payload: membership, gossip or actors. The frame may
@@ -36,7 +37,9 @@ struct frame_view {
 };
 
 /// A frame consists of the version, `layer`, the cluster key (8 bytes), the sender's name and the sender's incarnation
-/// (LEB128). The remaining bytes are the payload.
+/// (LEB128). The remaining bytes are the payload. The layers are 0 for membership, 1 for gossip and 2 for actors. The
+/// key is little-endian. The name is preceded by its size (LEB128) and has 1 to 128 bytes. The incarnation is not 0.
+/// tests/golden/frame-1.hex has an example.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
 /// Splits a frame into its header and payload. Fails with `incompatible` for an unknown version or layer, and with
 /// `corrupt` for malformed input.

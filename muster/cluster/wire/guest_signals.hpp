@@ -16,12 +16,12 @@
 namespace muster::cluster::guests {
 
 /// The protocol between guests and members; see docs/internals/protocols/guests.md. A guest's *gateway* is the member
-/// to which it is connected, and a *line* is that connection. A *visit* is the guest's session with one gateway.
+/// to which it is connected. A *visit* is the guest's session with one gateway.
 /// Everything in this folder is internal.
 
 inline constexpr duration ping_interval = std::chrono::seconds{2};
 /// A gateway closes a guest's connection that is silent for this long.
-inline constexpr duration line_timeout = std::chrono::seconds{10};
+inline constexpr duration guest_connection_timeout = std::chrono::seconds{10};
 /// How often a guest sends a keepalive to the members that it has contacted. Without one, they forget the guest after
 /// `contact_timeout`.
 inline constexpr duration reminder_interval = std::chrono::seconds{5};
@@ -31,6 +31,9 @@ inline constexpr std::size_t followed_keys_max = 16'384;
 
 // --- Signals: single frames, which may be lost. ---
 
+/// A signal is the payload of an actor frame. "n" is a number in LEB128. tests/golden/guests-1.hex has examples.
+///
+///     version (one byte, 3) | kind (one byte) | visit n | guest's name | its incarnation n | member's name | body
 enum class signal_kind : std::uint8_t {
   /// `member` names the guest's last gateway. If the guest calls an address that DNS has not confirmed, the body has
   /// the guest's seeds, each followed by a line feed.

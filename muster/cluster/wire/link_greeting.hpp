@@ -20,6 +20,8 @@ struct link_greeting {
 };
 
 [[nodiscard]] link_greeting greeting_of(const options& own);
+/// Encodes a greeting as a byte of flags, a count (LEB128), and that many pairs of texts. The flags are always 3.
+/// Release 0.5.0 and earlier ones do not set bit 1.
 [[nodiscard]] bytes encode(const link_greeting& greeting);
 /// Parses a greeting. Returns an empty greeting for malformed input.
 [[nodiscard]] link_greeting decode_link_greeting(byte_view input);

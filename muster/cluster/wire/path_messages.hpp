@@ -43,9 +43,9 @@ struct path_codec {
 /// Returns a ref for sending a `path_question` to another node, or for watching whether the answer becomes stale.
 [[nodiscard]] inline actor_ref<path_question> path_ref(std::shared_ptr<actor_kernel::kernel_state> kernel,
                                                        const actor_address& address) {
-  using question_endpoint = actor_kernel::remote_endpoint<path_question, path_codec<path_question>>;
-  return actor_kernel::refs::typed<path_question>(new question_endpoint{std::move(kernel), address},
-                                                  &question_endpoint::accept<path_question>);
+  using question_target = actor_kernel::typed_remote_target<path_question, path_codec<path_question>>;
+  return actor_kernel::refs::typed<path_question>(new question_target{std::move(kernel), address},
+                                                  &question_target::accept<path_question>);
 }
 
 }  // namespace muster::cluster

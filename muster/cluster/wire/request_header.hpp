@@ -9,6 +9,13 @@
 
 /// The *record* of a message on a link holds its `request_record` and its trace. See
 /// docs/internals/protocols/links.md. Internal to this folder.
+///
+///     record    ask n, or 0 for a tell | request, unless that is 0 | trace, if bytes remain
+///     request   microseconds left n, or 0 | depth (1) | asking node's name | its incarnation n, if it has a name
+///     trace     high and low half of its id (8 each) | span's id (8) | flags (1) | state
+///
+/// "n" is a number in LEB128. A width in bytes is in parentheses, and such numbers are little-endian. The asking node's
+/// name is empty unless the sender forwards the request for a third node. A reader ignores fields after the trace.
 namespace muster::cluster {
 
 inline constexpr std::size_t record_bytes_max = 1024;

@@ -8,7 +8,8 @@
 
 namespace muster::cluster {
 
-/// Announces a message type's name and byte layout to a peer. It is sent as `link_notice::shape`.
+/// Announces a message type's name and byte layout to a peer. It is sent as `link_notice::shape`. The content is the
+/// type's name, the shape without notes, and the shape with notes if it has any.
 struct shape_notice {
   std::string_view name;
   std::string_view shape;

@@ -8,7 +8,7 @@
 #include "muster/grid/node/protocol/condition.hpp"
 #include "muster/os/entropy.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 namespace {
 
 constexpr duration want_repeat_interval = std::chrono::minutes{1};
@@ -17,7 +17,7 @@ constexpr duration script_result_delay_max = std::chrono::seconds{2};
 
 /// Derives a node id from the agent's name, because Consul's clients expect that id to stay the same across restarts.
 std::string node_id_of(std::string_view name) {
-  prng random{agents::hash_of_name(name)};
+  prng random{services::agents::hash_of_name(name)};
   return uuid::random(random).str();
 }
 
@@ -37,7 +37,7 @@ result<void> agent_driver::open() {
   const auto found = store ? store->load() : fail(store.error());
   if (!found) return fail(found.error());
   store_.emplace(*std::move(store));
-  core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
+  core_.emplace(services::agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
                 os::wall_clock_ms(), strand_.now());
   auto stored = snapshot_file_.load();
   if (stored && ports_.database().is_none()) stored->facts.reset();
@@ -86,7 +86,7 @@ void agent_driver::stop(bool is_reload) {
 
 // --- Inputs ---
 
-void agent_driver::handle_session(agents::session_event happened) {
+void agent_driver::handle_session(services::agents::session_event happened) {
   strand_.post([this, happened = std::move(happened)] { core_->handle_session(happened, strand_.now()); });
 }
 
@@ -94,7 +94,7 @@ void agent_driver::handle_drained(bool is_drained) {
   strand_.post([this, is_drained] { machine_.is_drained = is_drained; });
 }
 
-void agent_driver::handle_servers(std::vector<node_protocol::server_status> changed) {
+void agent_driver::handle_servers(std::vector<node::protocol::server_status> changed) {
   strand_.post([this, changed = std::move(changed)] {
     for (const auto& status : changed) core_->handle_server(status);
   });
@@ -108,7 +108,7 @@ void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, 
                         const edit_done& done) {
   const auto posted = current_guard().admit(wanted, is_from_own_machine).and_then([&] {
     return strand_.try_post([this, wanted = std::move(wanted), token_hash = std::move(token_hash), done]() mutable {
-      const agents::ticket caller{++last_number_};
+      const services::agents::ticket caller{++last_number_};
       edits_.emplace(caller, with_deadline(done));
       core_->handle_edit(caller, std::move(wanted), os::wall_clock_ms(), strand_.now(), token_hash);
     });
@@ -130,7 +130,7 @@ void agent_driver::reload(const edit_done& done) {
 }
 
 agent_driver::edit_done agent_driver::with_deadline(const edit_done& done) {
-  const auto timer = strand_.at(strand_.now() + node_protocol::disk_timeout, [done] {
+  const auto timer = strand_.at(strand_.now() + node::protocol::disk_timeout, [done] {
     done(fail(errc::outcome_unknown,
               "the agent's disk hangs, so the change may not last; check the disk, and try again"));
   });
@@ -142,8 +142,8 @@ agent_driver::edit_done agent_driver::with_deadline(const edit_done& done) {
 void agent_driver::want(const std::string& topic, bool is_known) {
   const auto now = strand_.now();
   {
-    const std::lock_guard lock{wants_mutex_};
-    if (now >= wants_expire_at_ || wanted_at_.size() > agents::topics_max) {
+    const mutex_guard lock{wants_mutex_};
+    if (now >= wants_expire_at_ || wanted_at_.size() > services::agents::topics_max) {
       wanted_at_.clear();
       wants_expire_at_ = now + want_repeat_interval;
     }
@@ -158,7 +158,7 @@ void agent_driver::start_service(const services::wake_request& wanted) {
   (void)strand_.try_post([this, wanted] { core_->handle_wake(wanted); });
 }
 
-void agent_driver::call(agents::http_call request, const call_sink& sink) {
+void agent_driver::call(services::agents::http_call request, const call_sink& sink) {
   const auto posted = strand_.try_post([this, request = std::move(request), sink]() mutable {
     request.id = ++last_number_;
     calls_.emplace(request.id, sink);
@@ -171,7 +171,7 @@ void agent_driver::call(agents::http_call request, const call_sink& sink) {
 
 check_guard agent_driver::current_guard() const {
   const auto facts = current()->facts;
-  auto urls = facts ? facts->arbiter_endpoints : found_notes_.arbiter_urls;
+  auto urls = facts ? facts->arbiter_endpoints : found_addresses_.arbiter_urls;
   urls.append_range(options_.arbiter_endpoints);
   return {options_.settings, std::move(urls)};
 }
@@ -183,12 +183,12 @@ void agent_driver::keep_marking_alive() {
   });
 }
 
-void agent_driver::take_notes(const agents::grid_facts& facts) {
-  auto next = notes_.with(facts);
-  if (next == notes_) return;
-  notes_ = std::move(next);
-  disk_.post([this, notes = notes_] {
-    if (const auto saved = notes.save(notes_file_); !saved) {
+void agent_driver::store_addresses(const services::agents::grid_facts& facts) {
+  auto next = addresses_.with(facts);
+  if (next == addresses_) return;
+  addresses_ = std::move(next);
+  disk_.post([this, addresses = addresses_] {
+    if (const auto saved = addresses.save(addresses_file_); !saved) {
       ports_.log.write(event{severity::error, "storage_refused"}.with(
           "message", "cannot save the replicas' addresses (check the disk): " + saved.error().message));
     }
@@ -244,7 +244,7 @@ void agent_driver::apply_effects() {
   }
   if (effects.agent_snapshot) {
     const auto& facts = effects.agent_snapshot->facts;
-    if (facts && facts != current()->facts) take_notes(*facts);
+    if (facts && facts != current()->facts) store_addresses(*facts);
     current_.store(std::move(effects.agent_snapshot), std::memory_order_release);
     ports_.on_snapshot();
   }
@@ -268,4 +268,4 @@ void agent_driver::apply_effects() {
   strand_.wake_at(core_->next_deadline());
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

@@ -6,49 +6,50 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
+#include "muster/base/mutex.hpp"
 #include "muster/grid/agent/check_guard.hpp"
-#include "muster/grid/agent/grid_notes.hpp"
 #include "muster/grid/agent/script_checks.hpp"
 #include "muster/grid/agent/service_store.hpp"
 #include "muster/grid/agent/snapshot_file.hpp"
+#include "muster/grid/agent/stored_addresses.hpp"
 #include "muster/grid/daemon/settings/agent_settings.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
 #include "muster/grid/services/agents/agent.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 
-/// Runs the core, `agents::agent`, on a strand, and connects it to the disk, to the checker and to the node's sessions.
-/// Any thread may call it, and only `open`, `announce_shutdown` and `stop` block. Callbacks run on the strand, or in
-/// the caller's thread if the request is rejected at once, for example because the strand is overloaded or has stopped.
-/// They must not block. An edit or a reload that has waited 10 s for the disk fails with `outcome_unknown`.
+/// Runs the core, `services::agents::agent`, on a strand, and connects it to the disk, to the checker and to the node's
+/// sessions. Any thread may call it, and only `open`, `announce_shutdown` and `stop` block. Callbacks run on the
+/// strand, or in the caller's thread if the request is rejected at once, for example because the strand is overloaded
+/// or has stopped. They must not block. An edit or a reload that has waited 10 s for the disk fails with
+/// `outcome_unknown`.
 class agent_driver {
  public:
   using edit_done = std::function<void(const result<void>&)>;
   /// Receives the response to a forwarded request: any stream events, and then one final answer. Returns false to
   /// cancel the stream.
-  using call_sink = std::function<bool(result<agents::http_answer>)>;
+  using call_sink = std::function<bool(result<services::agents::http_answer>)>;
 
   struct options {
     std::string name{};
     bool is_server{false};
-    config::agent_settings settings{};
+    daemon::agent_settings settings{};
     std::filesystem::path directory{};
     std::vector<std::string> arbiter_endpoints{};  ///< the arbiter's URLs from this process's own configuration
     std::string script_user{};  ///< the user that runs script checks, written like `user` in a server's descriptor
   };
   struct ports {
     event_log& log;
-    std::function<void(agents::link_id, const bytes&)> send;
-    std::function<void(agents::link_id)> close;
+    std::function<void(services::agents::link_id, const bytes&)> send;
+    std::function<void(services::agents::link_id)> close;
     std::function<void()> on_snapshot;  ///< called when the result of `current` has changed
-    os::process_tools processes;
+    node::processes::process_tools processes;
     std::function<uuid()> database;  ///< returns the id of the grid's database, to detect files of another grid
   };
 
@@ -69,16 +70,16 @@ class agent_driver {
   [[nodiscard]] bool has_resumed() const noexcept { return has_resumed_; }
 
   /// The `HOST:PORT` of the server agents that the agent knew before this start.
-  [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
+  [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_addresses_.servers; }
   /// Returns the agent's latest data. Never null.
-  [[nodiscard]] std::shared_ptr<const agents::agent_snapshot> current() const noexcept {
+  [[nodiscard]] std::shared_ptr<const services::agents::agent_snapshot> current() const noexcept {
     return current_.load(std::memory_order_acquire);
   }
 
-  void handle_session(agents::session_event happened);
+  void handle_session(services::agents::session_event happened);
   /// Reports whether the node is drained. It may be called before `open`.
   void handle_drained(bool is_drained);
-  void handle_servers(std::vector<node_protocol::server_status> changed);
+  void handle_servers(std::vector<node::protocol::server_status> changed);
   void handle_address_lost(bool is_lost);
   /// Applies a caller's change to the services registered at this agent. Fails with `permission_denied` for a health
   /// check that the agent may not run, and with the errors of `agent::handle_edit`.
@@ -91,14 +92,14 @@ class agent_driver {
   /// Asks a replica to start an idle on-demand service. The request may be lost, so repeat it while a caller waits.
   void start_service(const services::wake_request& wanted);
   /// Assigns an id to an HTTP request, and forwards it to a replica. `sink` gets the answer.
-  void call(agents::http_call request, const call_sink& sink);
+  void call(services::agents::http_call request, const call_sink& sink);
 
  private:
   [[nodiscard]] check_guard current_guard() const;
   /// Wraps `done`, so that it is called with `outcome_unknown` if the disk hangs. A later outcome is then dropped.
   [[nodiscard]] edit_done with_deadline(const edit_done& done);
   void keep_marking_alive();
-  void take_notes(const agents::grid_facts& facts);
+  void store_addresses(const services::agents::grid_facts& facts);
   void apply_effects();
   void start_probe(const services::probe& wanted);
   void start_script(const services::probe& wanted);
@@ -106,33 +107,36 @@ class agent_driver {
 
   const options options_;
   const ports ports_;
-  const os::state_file notes_file_{options_.directory / "grid", envelope::bare_form::text, ports_.database};
-  const grid_notes found_notes_{grid_notes::load(notes_file_, ports_.log)};
-  std::atomic<std::shared_ptr<const agents::agent_snapshot>> current_{std::make_shared<const agents::agent_snapshot>()};
+  const node::processes::state_file addresses_file_{options_.directory / "grid", node::envelope::bare_form::text,
+                                                    ports_.database};
+  const stored_addresses found_addresses_{stored_addresses::load(addresses_file_, ports_.log)};
+  std::atomic<std::shared_ptr<const services::agents::agent_snapshot>> current_{
+      std::make_shared<const services::agents::agent_snapshot>()};
   snapshot_file snapshot_file_{{.path = options_.directory / "knowledge", .database = ports_.database},
                                [this] { return current(); },
                                ports_.log};
   bool has_resumed_{false};
 
-  std::mutex wants_mutex_;
-  std::unordered_map<std::string, instant> wanted_at_;  ///< when each topic was last passed to `handle_want`
-  instant wants_expire_at_{};
+  checked_mutex wants_mutex_;
+  /// When each topic was last passed to `handle_want`.
+  std::unordered_map<std::string, instant> wanted_at_ MUSTER_GUARDED_BY(wants_mutex_);
+  instant wants_expire_at_ MUSTER_GUARDED_BY(wants_mutex_){};
 
   // The following members are used only on `strand_`.
-  std::optional<agents::agent> core_;
-  std::map<agents::ticket, edit_done> edits_;
+  std::optional<services::agents::agent> core_;
+  std::map<services::agents::ticket, edit_done> edits_;
   std::map<std::uint64_t, call_sink> calls_;
   std::set<std::uint64_t> running_scripts_;  ///< by `probe::watch_number`
   std::uint64_t last_number_{0};
-  grid_notes notes_{found_notes_};
-  agents::machine_state machine_;
+  stored_addresses addresses_{found_addresses_};
+  services::agents::machine_state machine_;
   instant next_own_failure_event_at_{};
 
   std::optional<service_store> store_;  ///< used only on the strand `disk_`
   os::strand strand_{{.name = "agent"}};
   os::strand disk_{{.name = "agent disk"}};
-  probes::check_runner checks_;
+  registry::probes::check_runner checks_;
   script_checks scripts_{ports_.processes, options_.script_user};
 };
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

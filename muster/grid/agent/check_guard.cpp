@@ -5,17 +5,17 @@
 #include "muster/grid/registry/probes/own_machine.hpp"
 #include "muster/grid/services/edits.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 
-check_guard::check_guard(const config::agent_settings& settings, std::vector<std::string> arbiter_urls)
+check_guard::check_guard(const daemon::agent_settings& settings, std::vector<std::string> arbiter_urls)
     : settings_{settings}, arbiter_urls_{std::move(arbiter_urls)} {}
 
-probes::address_guard check_guard::guard_for(const catalog::check_origin& origin) const {
+registry::probes::address_guard check_guard::guard_for(const catalog::check_origin& origin) const {
   services::forbidden_targets forbidden{arbiter_urls_, {settings_.http.port}};
   if (settings_.https) forbidden.own_ports.push_back(settings_.https->port);
   return [&rules = settings_.services, origin, forbidden = std::move(forbidden)](const config::ip_address& address,
                                                                                  std::uint16_t port) {
-    return services::agent_may_call(address, port, origin, *probes::own_machine(), rules, forbidden);
+    return services::agent_may_call(address, port, origin, *registry::probes::own_machine(), rules, forbidden);
   };
 }
 
@@ -31,4 +31,4 @@ result<void> check_guard::admit(catalog::service_edit& wanted, bool is_from_own_
   return {};
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

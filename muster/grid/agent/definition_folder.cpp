@@ -15,13 +15,13 @@
 #include "muster/grid/front_end/consul/definition_file.hpp"
 #include "muster/grid/services/edits.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 namespace {
 
-std::optional<consul::file_syntax> syntax_of(const std::filesystem::path& file) {
+std::optional<front_end::consul::file_syntax> syntax_of(const std::filesystem::path& file) {
   const auto extension = in_lower_case(file.extension().string());
-  if (extension == ".hcl") return consul::file_syntax::hcl;
-  return extension == ".json" ? std::optional{consul::file_syntax::json} : std::nullopt;
+  if (extension == ".hcl") return front_end::consul::file_syntax::hcl;
+  return extension == ".json" ? std::optional{front_end::consul::file_syntax::json} : std::nullopt;
 }
 
 result<std::set<std::filesystem::path>> definition_files_in(const std::filesystem::path& folder) {
@@ -41,7 +41,7 @@ struct definition {
   catalog::service_edit edit;
 };
 
-result<void> admit_scripts(definition& one, const config::agent_settings& settings) {
+result<void> admit_scripts(definition& one, const daemon::agent_settings& settings) {
   const auto is_script = [](const auto* check) { return check->kind == catalog::check_kind::script; };
   if (std::ranges::none_of(services::checks_in(one.edit), is_script)) return {};
   if (settings.runs_scripts) return check_may_define_scripts(one.file);
@@ -67,7 +67,7 @@ result<void> add_definition(catalog::service_edit edit, catalog::state& defined)
 
 }  // namespace
 
-result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings,
+result<std::vector<catalog::service_edit>> read_definition_folder(const daemon::agent_settings& settings,
                                                                   event_log* log) {
   if (settings.definitions_directory.empty()) return {};
   const auto files = definition_files_in(settings.definitions_directory);
@@ -86,10 +86,11 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
     const auto syntax = syntax_of(file).value();
     // In HCL, reject lines that end in a lone CR. HCL does not treat that as a line break, so a comment would extend to
     // the end of the file.
-    const auto line_ends = syntax == consul::file_syntax::json ? os::lone_cr::accepted : os::lone_cr::refused;
-    const auto text = os::read_text_file(file, consul::body_bytes_max, line_ends);
+    const auto line_ends =
+        syntax == front_end::consul::file_syntax::json ? daemon::lone_cr::accepted : daemon::lone_cr::refused;
+    const auto text = daemon::read_text_file(file, front_end::consul::body_bytes_max, line_ends);
     if (!text) return fail(text.error());
-    auto read = consul::read_definition_file(*text, syntax);
+    auto read = front_end::consul::read_definition_file(*text, syntax);
     if (!read) return fail(read.error().code, "'{}': {}", file.string(), read.error().message);
     for (auto& edit : read->edits) all.push_back({file, std::move(edit)});
     if (read->ignored_settings.empty()) continue;
@@ -119,4 +120,4 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   return out;
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

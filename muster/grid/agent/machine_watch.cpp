@@ -7,11 +7,11 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/host_addresses.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 
 machine_watch::machine_watch(subjects watched, agent_driver& agent, event_log& log)
     : watched_{std::move(watched)}, agent_{agent}, log_{log} {
-  has_had_address_ = address_file_.load(log).value_or(envelope::opened{}).content == address_;
+  has_had_address_ = address_file_.load(log).value_or(node::envelope::opened{}).content == address_;
   look();
 }
 
@@ -43,10 +43,11 @@ void machine_watch::look() {
 
 std::string machine_watch::metrics_text() const {
   const auto known = agent_.current();
-  metrics::agent_counts counts{.is_stale = !known->has_source,
-                               .since_contact = known->has_source ? duration{} : os::now() - known->last_contact,
-                               .disk_bytes = disk_bytes_,
-                               .disk_free_bytes = disk_free_bytes_};
+  daemon::metrics::agent_counts counts{
+      .is_stale = !known->has_source,
+      .since_contact = known->has_source ? duration{} : os::now() - known->last_contact,
+      .disk_bytes = disk_bytes_,
+      .disk_free_bytes = disk_free_bytes_};
   const auto& local = known->snapshot.local;
   const auto* of_host = catalog::worst_of(local.host->checks);
   const auto at_best = of_host != nullptr ? of_host->last.status : catalog::health::passing;
@@ -56,4 +57,4 @@ std::string machine_watch::metrics_text() const {
   return to_prometheus_text(counts);
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

@@ -10,7 +10,7 @@
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 
 /// Checks the agent's address and disk space once a second. It has its own thread, because both checks may hang.
 class machine_watch {
@@ -33,7 +33,8 @@ class machine_watch {
 
   const subjects watched_;
   /// Records that the machine has had the agent's address at some time.
-  const os::state_file address_file_{watched_.directory / "muster" / "address", envelope::bare_form::text};
+  const node::processes::state_file address_file_{watched_.directory / "muster" / "address",
+                                                  node::envelope::bare_form::text};
   const bytes address_{watched_.address.begin(), watched_.address.end()};
   agent_driver& agent_;
   event_log& log_;
@@ -44,4 +45,4 @@ class machine_watch {
   os::strand strand_{{.name = "agent machine"}};
 };
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

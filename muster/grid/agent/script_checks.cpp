@@ -7,7 +7,7 @@
 #include "muster/base/utf8.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 namespace {
 
 /// Returns `lead` followed by the end of `output`, truncated to the size limit of a check's output.
@@ -54,7 +54,7 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
   return check_trusted_writers(folder / std::filesystem::read_symlink(whole, failure), role);
 }
 
-services::probe_outcome judge_script(const result<os::script_result>& ended) {
+services::probe_outcome judge_script(const result<node::processes::script_result>& ended) {
   using enum catalog::health;
   if (!ended) return {.output = ended.error().message, .is_own_failure = ended.error().code == errc::limit_exceeded};
   const auto& [exit_code, cause, output] = *ended;
@@ -77,7 +77,7 @@ void script_checks::run(const catalog::check_definition& check,
                         const std::function<void(services::probe_outcome)>& done) {
   runner_.run(
       {check.at_agent.command, user_, std::chrono::milliseconds{check.timeout_ms}, catalog::check_output_bytes_max},
-      [done](const result<os::script_result>& ended) { done(judge_script(ended)); });
+      [done](const result<node::processes::script_result>& ended) { done(judge_script(ended)); });
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

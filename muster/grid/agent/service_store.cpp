@@ -10,10 +10,10 @@
 #include "muster/grid/replication/store/database_reader.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 namespace {
 
-namespace lmdb = os::lmdb;
+namespace lmdb = replication::lmdb;
 
 /// The size of LMDB's memory map, which reserves only address space. It is twice the space needed for the maximum
 /// number of instances, each of the maximum size.
@@ -77,9 +77,9 @@ result<void> prepare_file(const std::filesystem::path& directory, event_log& log
   std::error_code missing;
   const auto file_bytes = std::filesystem::file_size(file, missing);
   if (!missing && !found->damage && !found->needs_rewrite) return {};
-  const auto kept_as = found->damage ? os::unused_file_name(directory, "damaged") : std::filesystem::path{};
+  const auto kept_as = found->damage ? replication::unused_file_name(directory, "damaged") : std::filesystem::path{};
   constexpr std::uint64_t growth_max = 4;
-  auto fresh = os::database_file::begin(directory, missing ? 0 : growth_max * file_bytes);
+  auto fresh = replication::database_file::begin(directory, missing ? 0 : growth_max * file_bytes);
   if (!fresh) return fail(fresh.error());
   const auto written =
       fresh->write_named(/*table=*/nullptr, found->intact_records).and_then([&] { return fresh->finish(kept_as); });
@@ -90,7 +90,7 @@ result<void> prepare_file(const std::filesystem::path& directory, event_log& log
       fmt::format(
           "{}; the corrupt file is kept as '{}', and the agent continues with the {} instances that are intact; "
           "register the others again",
-          os::damage_in(file, found->damage->message).error().message, kept_as.filename().string(),
+          replication::damage_in(file, found->damage->message).error().message, kept_as.filename().string(),
           found->intact_records.size() - found->intact_records.count(boot_key))));
   return {};
 }
@@ -112,7 +112,7 @@ result<service_store> service_store::open(const std::filesystem::path& directory
   return service_store{directory, *std::move(database), current_boot_id()};
 }
 
-result<agents::stored_services> service_store::read() {
+result<services::agents::stored_services> service_store::read() {
   const auto action = fmt::format("cannot read the agent's services in '{}'", directory_.string());
   lmdb::transaction reading;
   MDB_dbi table = 0;
@@ -120,7 +120,7 @@ result<agents::stored_services> service_store::read() {
   if (status == 0) status = mdb_dbi_open(reading.get(), nullptr, 0, &table);
   lmdb::cursor position;
   if (status == 0) status = position.open(reading.get(), table);
-  agents::stored_services out;
+  services::agents::stored_services out;
   bool is_from_this_boot = false;  // stays false if the boot id was lost to corruption
   MDB_val key{};
   MDB_val value{};
@@ -139,7 +139,7 @@ result<agents::stored_services> service_store::read() {
   return out;
 }
 
-result<agents::stored_services> service_store::load() {
+result<services::agents::stored_services> service_store::load() {
   auto found = read();
   if (found && !found->is_from_earlier_boot) reset_stale_results(found->records);
   return found;
@@ -149,7 +149,7 @@ void service_store::reset_stale_results(std::vector<catalog::registration>& reco
   std::error_code unknown;
   const auto alive_at = std::filesystem::last_write_time(directory_ / alive_file, unknown);
   const auto absence = unknown ? duration::max() : duration{std::filesystem::file_time_type::clock::now() - alive_at};
-  std::vector<agents::stored_change> changes;
+  std::vector<services::agents::stored_change> changes;
   for (auto& record : records) {
     const auto before = record.checks;
     for (auto& [check, last] : record.checks) {
@@ -171,7 +171,7 @@ void service_store::mark_alive() const {
       ::open((directory_ / alive_file).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, os::file_mode)};
 }
 
-result<void> service_store::store(const std::vector<agents::stored_change>& changes) {
+result<void> service_store::store(const std::vector<services::agents::stored_change>& changes) {
   lmdb::transaction writing;
   MDB_dbi table = 0;
   int status = database_.begin_write(writing);
@@ -191,4 +191,4 @@ result<void> service_store::store(const std::vector<agents::stored_change>& chan
   return lmdb::failure(status, fmt::format("the agent cannot write to '{}'", directory_.string()));
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

@@ -8,7 +8,7 @@
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/services/agents/local_services.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 
 /// Stores an agent's registrations on disk, in LMDB. Only one thread may use it at a time, and the caller must have
 /// locked the directory.
@@ -25,23 +25,23 @@ class service_store {
 
   /// Loads the registrations, and resets the check results that became stale while the agent was down. Fails with
   /// `corrupt` or `incompatible` if any record is unreadable.
-  [[nodiscard]] result<agents::stored_services> load();
+  [[nodiscard]] result<services::agents::stored_services> load();
   /// Writes the changes atomically and durably. Fails with `storage_full` or `io_error`.
-  [[nodiscard]] result<void> store(const std::vector<agents::stored_change>& changes);
+  [[nodiscard]] result<void> store(const std::vector<services::agents::stored_change>& changes);
   /// Records that the agent is running, by touching the file `alive`. Call it every second. The file is not synced,
   /// because all check results are discarded after a reboot anyway.
   void mark_alive() const;
 
  private:
-  [[nodiscard]] result<agents::stored_services> read();
+  [[nodiscard]] result<services::agents::stored_services> read();
   void reset_stale_results(std::vector<catalog::registration>& records);
 
-  service_store(std::filesystem::path directory, os::lmdb::environment database, std::string boot_id)
+  service_store(std::filesystem::path directory, replication::lmdb::environment database, std::string boot_id)
       : directory_{std::move(directory)}, database_{std::move(database)}, boot_id_{std::move(boot_id)} {}
 
   std::filesystem::path directory_;
-  os::lmdb::environment database_;
+  replication::lmdb::environment database_;
   std::string boot_id_;
 };
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

@@ -7,7 +7,7 @@
 #include "muster/grid/replication/store/sealed_value.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 namespace {
 
 /// The pause after a save is proportional to the file's size, up to `save_pause_max`. For a file of up to 3 MB, that
@@ -19,18 +19,18 @@ constexpr duration retry_pause_max = std::chrono::seconds{5};
 
 /// Decodes the file. In the older *bare* format, which has no `envelope`, the content is preceded by the byte 1 and
 /// followed by a checksum.
-result<agents::stored_snapshot> decode_file(const envelope::opened& file) {
-  if (!file.is_bare) return agents::decode_stored_snapshot(file.content);
-  const auto bare = os::lmdb::sealed_value::split(file.content);
+result<services::agents::stored_snapshot> decode_file(const node::envelope::opened& file) {
+  if (!file.is_bare) return services::agents::decode_stored_snapshot(file.content);
+  const auto bare = replication::lmdb::sealed_value::split(file.content);
   if (!bare || bare->content.empty() || bare->checksum != replication::named_checksum("knowledge", bare->content)) {
     return fail(errc::corrupt, "the file has a wrong checksum");
   }
-  return agents::decode_stored_snapshot(bare->content.subspan(1));
+  return services::agents::decode_stored_snapshot(bare->content.subspan(1));
 }
 
 }  // namespace
 
-std::optional<agents::stored_snapshot> snapshot_file::load() {
+std::optional<services::agents::stored_snapshot> snapshot_file::load() {
   auto stored = file_.read().and_then(decode_file);
   if (stored) return *std::move(stored);
   has_read_failed_ = stored.error().code == errc::io_error;
@@ -73,4 +73,4 @@ void snapshot_file::save(const snapshot_pointer& known, const std::optional<serv
   }
 }
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

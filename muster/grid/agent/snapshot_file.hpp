@@ -8,19 +8,19 @@
 #include "muster/grid/services/monitor.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::agent_runtime {
+namespace muster::grid::agent {
 
 /// Saves an agent's cached view of its grid (`stored_snapshot`) to disk, on a background thread. Call this class from
 /// only one thread.
 class snapshot_file {
  public:
-  using snapshot_pointer = std::shared_ptr<const agents::agent_snapshot>;
+  using snapshot_pointer = std::shared_ptr<const services::agents::agent_snapshot>;
 
-  snapshot_file(os::state_file file, std::function<snapshot_pointer()> current, event_log& log)
+  snapshot_file(node::processes::state_file file, std::function<snapshot_pointer()> current, event_log& log)
       : file_{std::move(file)}, current_{std::move(current)}, log_{log} {}
 
   /// Reads the saved data. Returns nothing if the file is missing or unusable.
-  [[nodiscard]] std::optional<agents::stored_snapshot> load();
+  [[nodiscard]] std::optional<services::agents::stored_snapshot> load();
   /// Removes the file, unless `load` had an I/O error. In that case, only new data from a replica replaces the file.
   void remove() const {
     if (!has_read_failed_) file_.remove();
@@ -37,7 +37,7 @@ class snapshot_file {
   void look();
   void save(const snapshot_pointer& known, const std::optional<services::ttl_remainders>& handed_over);
 
-  const os::state_file file_;
+  const node::processes::state_file file_;
   const std::function<snapshot_pointer()> current_;
   event_log& log_;
   bool has_read_failed_{false};
@@ -48,4 +48,4 @@ class snapshot_file {
   os::strand strand_{{.name = "agent knowledge"}};
 };
 
-}  // namespace muster::agent_runtime
+}  // namespace muster::grid::agent

@@ -5,7 +5,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 ref<adapter> adapter::make(std::string_view id, std::string_view replica_group, byte_view proxy,
                            std::uint64_t row_key) {
@@ -27,4 +27,4 @@ void adapter::destroy(const adapter* record) noexcept {
   ::operator delete(const_cast<void*>(static_cast<const void*>(record)));
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/hash.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A dynamic adapter: one that a server has registered and no application defines. It is one heap block: this object
 /// (24 bytes), followed by the adapter's id, the id of its replica group and the encoded proxy.
@@ -49,4 +49,4 @@ struct by_id {
   [[nodiscard]] static std::uint64_t hash(key id) noexcept { return hash_bytes(id); }
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

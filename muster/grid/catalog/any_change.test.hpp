@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::catalog::sample {
+namespace muster::grid::catalog::sample {
 
 namespace descriptors = descriptor::sample;
 
@@ -127,4 +127,4 @@ namespace descriptors = descriptor::sample;
   }
 }
 
-}  // namespace muster::catalog::sample
+}  // namespace muster::grid::catalog::sample

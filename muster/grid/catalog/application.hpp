@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/interned.hpp"
 #include "muster/grid/catalog/rollout.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 struct former_version;
 /// An application's former versions, oldest first; see versions.hpp.
@@ -57,4 +57,4 @@ struct application final : counted<application> {
   std::optional<update_strategy> strategy;  ///< the stored value; `strategy_of` returns the effective strategy
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/state_editor.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -307,4 +307,4 @@ bool changes_nothing(const state& current, const change& proposed) noexcept {
   return std::visit(no_op_visitor{current}, proposed);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Validates `proposed` and applies it to `current` as change number `serial`. Appends to `rows` the rows to write to
 /// the database. The outcome depends only on the arguments. Parts of `current` that no other state shares are changed
@@ -34,4 +34,4 @@ namespace muster::catalog {
 /// change needs no serial number and no commit.
 [[nodiscard]] bool changes_nothing(const state& current, const change& proposed) noexcept;
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/any_change.test.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 using sample::direct_proxy;
@@ -192,4 +192,4 @@ TEST(apply, shares_unchanged_records_with_the_previous_state) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

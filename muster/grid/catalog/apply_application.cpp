@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/state_editor.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -145,4 +145,4 @@ result<std::uint64_t> drop_application(state& current, std::string_view name, ch
   return row_key;
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/state.hpp"
 
 /// The part of `apply` and `replay` that handles applications.
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 enum class change_origin {
   proposal,  ///< a new change, which must be validated
@@ -34,4 +34,4 @@ enum class change_origin {
 /// while other applications use the application's replica groups.
 [[nodiscard]] result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,8 +8,9 @@
 
 #include "muster/grid/catalog/any_change.test.hpp"
 #include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/conflicts.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 using sample::direct_proxy;
@@ -160,6 +161,14 @@ TEST_F(applications, may_add_adapters_to_a_replica_group_of_another_application)
   ASSERT_TRUE(apply(remove_application{"app"}));
 }
 
+TEST_F(applications, are_read_without_the_others_unless_they_use_a_group_of_another) {
+  const auto other = other_application("S", "A", "app-group");
+  EXPECT_TRUE(stands_alone(state_, other.name));
+  ASSERT_TRUE(apply(add_change(other)));
+  EXPECT_FALSE(stands_alone(state_, other.name));
+  EXPECT_TRUE(stands_alone(state_, "app"));
+}
+
 TEST_F(applications, need_the_groups_that_their_adapters_name) {
   expect_refused(add_change(other_application("S", "A", "nowhere")), errc::invalid_argument,
                  server_prefix + "adapter `A': couldn't find replica group `nowhere'");
@@ -243,4 +252,4 @@ TEST_F(applications, keep_dynamic_adapters_out_of_their_groups) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::size_t external_hosts_max = 100'000;
@@ -149,4 +149,4 @@ bool repeats_external(const service_tables& stored, const register_external& edi
   return listing && row_of(stored_host{hosted_of(*listing), existing->row_key}) == row_of(*existing);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

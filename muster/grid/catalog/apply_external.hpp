@@ -9,7 +9,7 @@
 
 /// Applies changes to *external* hosts, which have no agent. A caller writes such a host to the catalog, with its
 /// instances and the states of their checks.
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 struct change_context {
   std::int64_t time_ms{0};
@@ -25,4 +25,4 @@ struct change_context {
 
 [[nodiscard]] bool repeats_external(const service_tables& stored, const register_external& edit);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::size_t instances_max = 1'000'000;
@@ -106,6 +106,12 @@ struct service_applier {
       if (check.definition.id == edit.id) check.last = {edit.status, edit.output, /*is_initial=*/false};
     }
     return store(std::move(record));
+  }
+
+  result<void> operator()(const set_check_output& edit) const {
+    const auto* owner = stored.find_owner_of_check(edit.id);
+    if (owner == nullptr) return refuse_check(edit.id);
+    return (*this)(report_check{edit.id, owner->find_check(edit.id)->last.status, edit.output});
   }
 
   result<void> operator()(const set_maintenance& edit) const {
@@ -226,4 +232,4 @@ void end_withdrawal(state& current, std::string_view adapter_id, std::vector<row
   if (ended) rows.push_back(erasure_row(table::withdrawals, ended->value.row_key));
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Applies a change to service registrations, for `apply` and `replay`. Only new changes (`change_origin::proposal`)
 /// are checked against the rules and limits.
@@ -28,4 +28,4 @@ namespace muster::catalog {
 /// Removes the record, if any, that excludes the adapter from lookups of its replica group after a failed health check.
 void end_withdrawal(state& current, std::string_view adapter_id, std::vector<row>& rows);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

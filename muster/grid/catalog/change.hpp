@@ -16,7 +16,7 @@
 #include "muster/grid/catalog/rollout_log.hpp"
 #include "muster/grid/catalog/tokens.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Registers a well-known object under the identity of `proxy`.
 struct add_object {
@@ -115,8 +115,16 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
                             add_application, sync_application, update_application, remove_application, set_rollout,
                             remove_rollout, change_services, put_token, remove_token, record_rollout>;
 
-/// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second
-/// is the kind of change.
+/// Encodes a change for the log and for other replicas: a byte for the format's version (1), a byte for the kind, and
+/// the members of its struct in order. change_codec.cpp numbers the kinds.
+///
+/// - A `u64` is little-endian. A string or a sequence of bytes is preceded by its size in LEB128.
+/// - A proxy is a sequence of bytes in Ice's encoding 1.1. That of a null proxy is two zero bytes.
+/// - An identity is its name and its category, and an `edit_stamp` is a `u64` and a string.
+/// - A descriptor, an update, a rollout's row and `change_services` are sequences of bytes.
+/// - `begins_history` is not written: it turns the kinds 8 and 9 into 16 and 17.
+/// - Kind 18 is kind 11 with a `rollout_record`.
+/// - An update strategy turns the kinds 7 and 16 into 20 and 21; see tests/golden/strategies-1.hex.
 [[nodiscard]] bytes encode(const change& change);
 
 /// Decodes a change. Fails with `corrupt` for malformed bytes, and with `incompatible` for a version or kind that this
@@ -126,4 +134,4 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
 /// Describes a change in one line, for logs and for `muster db diverged`.
 [[nodiscard]] std::string describe(const change& change);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

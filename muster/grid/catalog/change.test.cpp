@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/any_change.test.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 RC_GTEST_PROP(change, is_decoded_as_it_was_encoded, ()) {
@@ -113,4 +113,4 @@ TEST(change, is_described_in_one_line) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

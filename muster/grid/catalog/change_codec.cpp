@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -235,4 +235,4 @@ result<change> decode(byte_view input) {
   return std::move(*decoded);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/change.hpp"
 #include "tests/support/golden.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 // The values are arbitrary, but must match the bytes in tests/golden/changes-1.hex.
@@ -35,6 +35,7 @@ std::map<std::string, service_edit> golden_edits() {
           {"put_grpc_check", put_check{"i", golden_check(check_kind::grpc)}},
           {"remove_check", remove_check{"c"}},
           {"report_check", report_check{"c", health::warning, "o"}},
+          {"set_check_output", set_check_output{"c", "o"}},
           {"set_maintenance", set_maintenance{"i", "r"}},
           {"judge_adapter", judge_adapter{"A", {0xee}, adapter_verdict::dead, "r"}},
           {"register_external",
@@ -73,7 +74,8 @@ std::size_t count_alternatives(const std::map<std::string, Variant>& samples) {
 }
 
 TEST(change, has_its_golden_bytes) {
-  const auto file = tests::golden("changes-1");
+  auto file = tests::golden("changes-1");
+  file.merge(tests::golden("check-outputs-1"));
   EXPECT_EQ(file.size(), golden_changes().size());
   for (const auto& [name, sent] : golden_changes()) {
     SCOPED_TRACE(name);
@@ -94,4 +96,4 @@ TEST(change, of_every_kind_has_golden_bytes) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -127,4 +127,10 @@ result<void> check_groups_unused(const state& current, const descriptor::content
   return {};
 }
 
-}  // namespace muster::catalog
+bool stands_alone(const state& current, std::string_view application_name) {
+  const auto* stored = current.find_application(application_name);
+  return current.disputed() == nullptr &&
+         (stored == nullptr || check_groups_exist(state{}, *stored->owned, application_name).has_value());
+}
+
+}  // namespace muster::grid::catalog

@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Returns the prefix for an error message about a group, server or adapter, such as "application `A': node `N'".
 [[nodiscard]] std::string location_text(std::string_view application_name,
@@ -39,4 +39,8 @@ namespace muster::catalog {
                                                const descriptor::contents& new_contents,
                                                std::string_view application_name, std::string_view verb);
 
-}  // namespace muster::catalog
+/// Whether a catalog with only this application would store it in the same way: it uses no replica group of another
+/// application, and no name is disputed.
+[[nodiscard]] bool stands_alone(const state& current, std::string_view application_name);
+
+}  // namespace muster::grid::catalog

@@ -5,7 +5,7 @@
 
 #include <boost/smart_ptr/intrusive_ptr.hpp>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A reference to a shared immutable record. Copies of a `catalog::state` share their records, and any thread may
 /// release the last reference.
@@ -47,4 +47,4 @@ class counted {
   mutable std::atomic<std::uint32_t> references_{0};
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/change.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -74,4 +74,4 @@ struct describer {
 
 std::string describe(const change& proposed) { return std::visit(describer{}, proposed); }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

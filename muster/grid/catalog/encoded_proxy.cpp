@@ -11,7 +11,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/ice_encoding.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -214,4 +214,4 @@ identity_view trusted_identity(byte_view content) noexcept {
   return identity;
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/descriptor/proxy_options.hpp"
 #include "muster/grid/catalog/identity.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 using descriptor::proxy_mode;
 using descriptor::proxy_options;
@@ -105,4 +105,4 @@ void append_merged(bytes& out, const proxy_view& base, std::span<const proxy_vie
 /// Reads only the identity from the bytes of an `encoded_proxy`.
 [[nodiscard]] identity_view trusted_identity(byte_view content) noexcept;
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 // Each constant is what Ice 3.7.8 writes, in encoding 1.1, for the proxy named above it.
@@ -209,4 +209,4 @@ RC_GTEST_PROP(encoded_proxy, reads_damaged_proxies_without_harm, ()) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

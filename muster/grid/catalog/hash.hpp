@@ -4,7 +4,7 @@
 #include <cstring>
 #include <string_view>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A hash function that needs one 128-bit multiplication per eight bytes. It is not randomized. So the catalog's maps
 /// iterate in the same order in every process, which keeps simulations reproducible. Collisions make the maps slower,
@@ -32,4 +32,4 @@ namespace muster::catalog {
   return fold(hash ^ odd_a, odd_a);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -9,7 +9,7 @@
 #include "muster/base/ice_reader.hpp"
 #include "muster/base/invariant.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 using muster::encapsulation_header_bytes;
 using muster::ice_reader;
@@ -40,4 +40,4 @@ inline void append_string(bytes& out, std::string_view text) {
   append(out, {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()});
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

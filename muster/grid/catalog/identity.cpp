@@ -2,8 +2,8 @@
 
 #include <Ice/Initialize.h>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 std::string to_text(identity_view id) { return Ice::identityToString(to_identity(id), Ice::ToStringMode::Unicode); }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 
 #include <Ice/Identity.h>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A view of the identity of an Ice object.
 struct identity_view {
@@ -29,4 +29,4 @@ struct identity_view {
 /// its pattern against this text.
 [[nodiscard]] std::string to_text(identity_view id);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 TEST(identity, is_written_with_its_category_in_front) {
@@ -16,4 +16,4 @@ TEST(identity, is_written_with_escapes_where_it_would_be_misread) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -5,7 +5,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 ref<interned> interned::make(std::string_view text) {
   MUSTER_INVARIANT(text.size() < 0x80000000U, "names come from messages, which are far smaller than 2 GiB");
@@ -20,4 +20,4 @@ void interned::destroy(const interned* record) noexcept {
   ::operator delete(const_cast<void*>(static_cast<const void*>(record)));
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

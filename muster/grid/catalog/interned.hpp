@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/counted.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A string that many records share, such as the name of a type or of an application. The characters follow the object
 /// in the same heap block.
@@ -23,4 +23,4 @@ class interned final : public counted<interned> {
   std::uint32_t size_;
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -13,7 +13,7 @@
 #include "muster/grid/catalog/state_editor.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -117,4 +117,4 @@ result<state> loader::finish() {
   return std::exchange(state_, state{});
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Rebuilds a `state` from its database rows, which may come in any order. A replica loads its database this way when
 /// it starts, and a slave loads the master's snapshot this way.
@@ -35,4 +35,4 @@ class loader {
   std::map<std::uint64_t, version_history> histories_;  ///< keyed by the application's row key, like `rollouts_`
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

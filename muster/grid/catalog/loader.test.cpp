@@ -14,7 +14,7 @@
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 /// A database: maps (table, key) to the value of the row.
@@ -65,6 +65,10 @@ void expect_consistent(const state& current) {
     if (!group.is_deployed()) RC_ASSERT(group.deployed_members.empty());
     if (group.is_deployed()) RC_ASSERT(current.find_adapter(group.id()) == nullptr);
     for (const auto& record : group.members) RC_ASSERT(current.find_adapter(record.id()) == &record);
+    RC_ASSERT(group.in_id_order.size() == group.deployed_members.size());
+    RC_ASSERT(group.in_priority_order.size() == group.deployed_members.size());
+    for (const auto* record : group.in_id_order) RC_ASSERT(group.deployed_members.find(record->id()) == record);
+    for (const auto* record : group.in_priority_order) RC_ASSERT(group.deployed_members.find(record->id()) == record);
     members += group.members.size();
     deployed_members += group.deployed_members.size();
   }
@@ -244,4 +248,4 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/adapter.hpp"
 #include "muster/grid/catalog/persistent_map.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A pair of a name and a value, stored as a record in a `persistent_map`.
 template <typename Value>
@@ -30,4 +30,4 @@ class named_map : public persistent_map<by_id<named<Value>>> {
   void put(std::string_view name, Value value) { this->set(new named<Value>{name, std::move(value)}); }
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -5,7 +5,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -36,4 +36,4 @@ void object::destroy(const object* record) noexcept {
   ::operator delete(const_cast<void*>(static_cast<const void*>(record)));
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

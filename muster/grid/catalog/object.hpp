@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/hash.hpp"
 #include "muster/grid/catalog/interned.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A well-known object: one that clients look up by its identity. It is one heap block: a header of 24 bytes, followed
 /// by the encoded proxy, which begins with the identity.
@@ -65,4 +65,4 @@ struct by_identity {
   [[nodiscard]] static std::uint64_t hash(key id) noexcept { return hash_bytes(id.name, hash_bytes(id.category)); }
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/conflicts.hpp"
 #include "muster/grid/catalog/descriptor/limits.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -153,4 +153,4 @@ ownership decide_ownership(const state& dynamic, std::vector<ref<application>> a
   return decision;
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 struct ownership {
   /// The applications, each with its `owned` list of the definitions that are in effect. If several definitions use the
@@ -23,4 +23,4 @@ struct ownership {
 /// application and its server. The result depends only on the stored rows, not on the changes that led to them.
 [[nodiscard]] ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/any_change.test.hpp"
 #include "muster/grid/catalog/apply.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 /// An earlier version of Muster did not expand server templates, so it accepted templated servers whose names were
@@ -112,4 +112,4 @@ TEST_F(clashes, a_stored_application_with_an_undefined_variable_is_repaired_by_a
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

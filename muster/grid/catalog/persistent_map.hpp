@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/counted.hpp"
 #include "muster/grid/catalog/trie_node.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Maps keys to shared records, and has value semantics. A copy only increments one reference count. After a change,
 /// the copy still shares all nodes with the original, except those on the path to the changed record. The map is a hash
@@ -310,4 +310,4 @@ class persistent_map<Index>::iterator {
   std::size_t depth_{0};
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -9,7 +9,7 @@
 
 #include "muster/grid/catalog/hash.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 struct entry final : counted<entry> {
@@ -169,4 +169,4 @@ TEST(persistent_map, is_moved_and_assigned_like_a_value) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 struct edit_summariser {
@@ -22,6 +22,7 @@ struct edit_summariser {
   edit_summary operator()(const report_check& edit) const {
     return {"change_health", edit.id, std::string{to_string(edit.status)}};
   }
+  edit_summary operator()(const set_check_output& edit) const { return {"change_output", edit.id}; }
   edit_summary operator()(const set_maintenance& edit) const {
     return {edit.reason ? "begin_maintenance" : "end_maintenance", edit.instance, edit.reason.value_or("")};
   }
@@ -62,4 +63,4 @@ std::string authority_of(std::string_view host, std::uint16_t port) {
   return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -15,7 +15,7 @@
 /// The types for service instances that programs have registered. Do not reorder members or variant alternatives,
 /// because their order defines the stored format. Times come from the wall clock of the master, or of the agent that
 /// stores the instance, and are used only for display.
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A health status. The values are ordered from best to worst.
 enum class health : std::uint8_t { passing, warning, critical };
@@ -85,7 +85,7 @@ struct check_definition {
 
 struct check_result {
   health status{health::critical};
-  std::string output{};   ///< the output at the time when the status last changed
+  std::string output{};   ///< may lag behind the check's last run; see `set_check_output`
   bool is_initial{true};  ///< true until the check first runs, is renewed or expires
 
   friend bool operator==(const check_result&, const check_result&) = default;
@@ -212,8 +212,22 @@ struct deregister_external {
   std::string check{};
 };
 
-using service_edit = std::variant<register_instance, deregister_instance, put_check, remove_check, report_check,
-                                  set_maintenance, judge_adapter, register_external, deregister_external>;
+/// Replaces a check's output, which a `report_check` does only together with its status. Replicas of 0.9.0 cannot
+/// read this edit.
+struct set_check_output {
+  std::string id{};
+  std::string output{};
+};
+
+using service_edit =
+    std::variant<register_instance, deregister_instance, put_check, remove_check, report_check, set_maintenance,
+                 judge_adapter, register_external, deregister_external, set_check_output>;
+
+/// Whether the edit only records what a check has found.
+[[nodiscard]] inline bool is_health_report(const service_edit& edit) noexcept {
+  return std::holds_alternative<report_check>(edit) || std::holds_alternative<judge_adapter>(edit) ||
+         std::holds_alternative<set_check_output>(edit);
+}
 
 [[nodiscard]] inline bool is_external(const service_edit& edit) noexcept {
   return std::holds_alternative<register_external>(edit) || std::holds_alternative<deregister_external>(edit);
@@ -235,4 +249,4 @@ struct edit_summary {
 /// `HOST:PORT`, with brackets around an IPv6 address.
 [[nodiscard]] std::string authority_of(std::string_view host, std::uint16_t port);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -7,7 +7,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::string_view maintenance_prefix = "_service_maintenance:";
@@ -176,4 +176,4 @@ std::optional<descriptor::health_check> target_of(const check_definition& check)
   return descriptor::parse_check_target(check.target);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/registration.hpp"
 
 /// The rules and limits for registrations (docs/reference/grid-guarantees.md).
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 inline constexpr std::size_t check_output_bytes_max = 4096;
 inline constexpr std::int64_t check_interval_ms_min = 100;
@@ -42,4 +42,4 @@ inline constexpr std::size_t machine_checks_max = 256;
 /// The parsed target of an HTTP, TCP or gRPC check. Nothing for another kind of check, or a malformed target.
 [[nodiscard]] std::optional<descriptor::health_check> target_of(const check_definition& check);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

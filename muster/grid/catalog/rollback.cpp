@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 using descriptor::count_copies;
@@ -63,6 +63,30 @@ void choose_ids(const application& stored, bool starts_first, IceGrid::Applicati
   if (!servers.restarted.empty() || !servers.changed.empty()) descriptor::set_second_ids(wanted, !has_second_ids);
 }
 
+std::map<std::uint64_t, std::vector<std::uint64_t>> rollbacks_of(const application& stored, const rollout_log& log) {
+  const auto versions = versions_of(stored);
+  const auto content_of = [&](const version& one) {
+    return descriptor::encode(
+        descriptor::with_copies_of(stored.info->descriptor, descriptor_of(stored, one.number).value()));
+  };
+  std::map<std::uint64_t, std::vector<std::uint64_t>> out;
+  for (const auto& [record, key] : in_order(log)) {
+    const bool goes_back = record->kind == rollout_kind::rollback || record->kind == rollout_kind::undo;
+    if (!goes_back || record->stage != rollout_stage::complete || !record->concerns(stored.id())) continue;
+    const auto made =
+        std::ranges::find_if(versions, [&](const version& one) { return one.deployed.time_ms >= record->begun_ms; });
+    if (made == versions.begin() || made == versions.end()) continue;
+    std::vector<std::uint64_t> targets;
+    const auto content = content_of(*made);
+    for (const auto& earlier : std::ranges::subrange(versions.begin(), made)) {
+      if (content_of(earlier) == content) targets.push_back(earlier.number);
+    }
+    // A rollback without a target and without steps has changed nothing, so `made` is a later deployment.
+    if (!targets.empty() || !record->steps.empty()) out[made->number] = std::move(targets);
+  }
+  return out;
+}
+
 result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application& stored, std::uint64_t number,
                                                                std::optional<bool> starts_first) {
   const auto& current = stored.info->descriptor;
@@ -82,4 +106,4 @@ result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application
   return out;
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -1,11 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <vector>
 
 #include "muster/grid/catalog/application.hpp"
+#include "muster/grid/catalog/rollout_log.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Returns the application's effective update strategy. An application stored before 0.7.0 has no stored strategy, so
 /// it gets the default delay and stable time. It starts new copies before stopping old ones only if its last update did
@@ -25,6 +28,10 @@ namespace muster::catalog {
 /// Does nothing unless `descriptor::has_copies` is true for both descriptors.
 void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted);
 
+/// The versions that the rollbacks in `log` have created, each with the kept earlier versions whose descriptor it has.
+[[nodiscard]] std::map<std::uint64_t, std::vector<std::uint64_t>> rollbacks_of(const application& stored,
+                                                                               const rollout_log& log);
+
 /// The descriptor that rolls the application back to version `number`. For a program of `muster run`, the number and
 /// placement of copies stay as they are, except that copies are restored if a later update removed them only because
 /// `--copies` was omitted. If `starts_first` is not set, the application's strategy applies.
@@ -35,4 +42,4 @@ void choose_ids(const application& stored, bool starts_first, IceGrid::Applicati
                                                                              std::uint64_t number,
                                                                              std::optional<bool> starts_first);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

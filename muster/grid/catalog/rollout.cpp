@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/identity.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::uint8_t first_rollout_format = 1;
@@ -126,4 +126,4 @@ std::string progress_text(const rollout& value) {
   return fmt::format("{} of {} servers have the new descriptor", value.switched, value.steps.size());
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/update_strategy.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A rolling update, which updates an application's servers one at a time. Until it ends, the application keeps its old
 /// descriptor, and only the servers updated so far (the *switched* servers) use `target`.
@@ -47,4 +47,4 @@ struct rollout {
 /// Describes the progress, for example "2 of 3 servers have the new descriptor".
 [[nodiscard]] std::string progress_text(const rollout& value);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

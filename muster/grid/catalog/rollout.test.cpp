@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 /// Each letter of `ids` is a server with an adapter of that id.
@@ -77,4 +77,4 @@ TEST(a_rollout, cannot_pass_an_adapter_to_another_server) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::uint8_t rollout_record_format = 1;
@@ -169,4 +169,4 @@ std::string progress_text(const rollout_record& record) {
                      record.is_restart() ? "are restarted" : "have the new descriptor");
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/catalog/row.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// The kind and the stage of a rollout. Their numeric values are stored, so they must not change. An `undo` reverts an
 /// update that a new master has completed on its own after a failover.
@@ -115,4 +115,4 @@ void erase_records(rollout_log& log, std::string_view application, std::vector<r
 /// Describes the progress, for example "2 of 3 servers are restarted".
 [[nodiscard]] std::string progress_text(const rollout_record& record);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/row_cursor.hpp"
 #include "tests/support/golden.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 TEST(the_record_of_a_rollout, has_its_golden_bytes) {
@@ -62,4 +62,4 @@ TEST(the_log_of_rollouts, drops_the_oldest_ended_one_and_never_a_running_one) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 
 #include "muster/base/bytes.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// The tables of the database. The numbers are part of the format on disk and between replicas.
 enum class table : std::uint8_t {
@@ -41,4 +41,4 @@ struct row {
   friend bool operator==(const row&, const row&) = default;
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -5,7 +5,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -101,4 +101,4 @@ result<application_row> read_application_row(byte_view value) {
   return application_row{std::make_shared<const IceGrid::ApplicationInfo>(std::move(*info)), strategy};
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

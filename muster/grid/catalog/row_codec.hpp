@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/object.hpp"
 #include "muster/grid/catalog/row.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Encodes a record as a database row. The first byte of the value is the version of its format:
 ///
@@ -22,6 +22,9 @@ namespace muster::catalog {
 ///
 /// Strings and byte sequences are preceded by their length in LEB128. An object that an application's descriptor
 /// defines has no row of its own.
+///
+/// service_codec.hpp describes the tables 5 to 7. A token's row is the version (1) and the members of `put_token`.
+/// tests/golden/versions-1.hex shows a former version (table 9), and rollouts-1.hex a `rollout_record` (table 10).
 [[nodiscard]] row row_of(const object& record);
 [[nodiscard]] row row_of(const adapter& record);
 [[nodiscard]] row row_of(const application& record);
@@ -52,4 +55,4 @@ struct adapter_row {
 [[nodiscard]] result<adapter_row> read_adapter_row(byte_view value);
 [[nodiscard]] result<application_row> read_application_row(byte_view value);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 std::optional<row> take_last(auto& records) {
@@ -79,4 +79,4 @@ std::optional<row> row_cursor::next_in(table source) {
   return found;
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Returns the rows of a state one by one, for a snapshot or a backup. It holds its own copy of the state, so the
 /// catalog may change meanwhile. The rows come in the order of `tables`. Objects, adapters and versions come in the
@@ -43,4 +43,4 @@ class row_cursor {
   rollout_log::iterator logged_{state_.rollouts().begin()};
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

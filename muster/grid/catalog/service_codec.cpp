@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/service_format.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 struct service_writer : basic_service_writer<service_writer> {};
@@ -111,4 +111,4 @@ result<change_services> decode_edit(byte_view input) {
   return decode_versioned<change_services>("a change of services", input);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,13 @@
 
 /// These functions encode service records and edits. Each encoding begins with its format version. The `decode_*`
 /// functions below fail with `corrupt` or `incompatible`.
-namespace muster::catalog {
+///
+/// Table 5 holds a `registration` for each instance of a service, and table 6 a `withdrawal` for each dead adapter.
+/// These and `change_services` are a version byte (1) and the struct's members in order, as base/record_codec.hpp
+/// writes them. Version 2 adds a registration's tagged addresses, the kinds of checks `grpc` and `external`, and the
+/// edits of external hosts. It is written only for a record that has one of these. Table 7 holds a `host_listing` in
+/// version 2 for each external host.
+namespace muster::grid::catalog {
 
 [[nodiscard]] row row_of(const stored_registration& record);
 [[nodiscard]] row row_of(const withdrawal& record);
@@ -23,4 +29,4 @@ namespace muster::catalog {
 [[nodiscard]] result<host_listing> decode_host(byte_view input);
 [[nodiscard]] result<change_services> decode_edit(byte_view input);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

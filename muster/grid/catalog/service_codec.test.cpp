@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <memory>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 TEST(the_row_of_an_instance, keeps_its_format) {
@@ -22,4 +22,4 @@ TEST(the_row_of_an_instance, keeps_its_format) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/service_tables.hpp"
 
 /// The base classes of the codecs for service records: that of the catalog, and that of the agents' messages.
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 // These records are nested without lengths, and replicas compare digests of their rows. So a new member would break
 // older releases. docs/internals/recipes.md says how to add an attribute instead.
@@ -57,4 +57,4 @@ struct basic_service_reader : record_reader<Format> {
   service_format found{service_format::second};
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/registration.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 const registration* service_tables::find_instance(std::string_view id) const noexcept {
   const auto* found = instances.get(id);
@@ -27,4 +27,4 @@ void service_tables::erase(std::string_view id) {
   for (const auto& check : removed->value.content->checks) instance_of_check.erase(check.definition.id);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

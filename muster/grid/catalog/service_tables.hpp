@@ -6,7 +6,7 @@
 #include <string_view>
 #include "muster/grid/catalog/named_map.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 struct host;
 struct registration;
@@ -52,4 +52,4 @@ struct service_tables {
   void erase(std::string_view id);
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -80,4 +80,4 @@ bool operator==(const state& left, const state& right) {
          same(left.rollouts_, right.rollouts_);
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

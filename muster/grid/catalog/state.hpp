@@ -15,7 +15,7 @@
 #include "muster/grid/catalog/service_tables.hpp"
 #include "muster/grid/catalog/tokens.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 using object_map = persistent_map<by_identity>;
 using server_map = persistent_map<by_id<deployed_server>>;
@@ -116,4 +116,4 @@ class state {
   std::shared_ptr<const disputed_names> disputed_;
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

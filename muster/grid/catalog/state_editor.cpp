@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/ownership.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 namespace {
 
@@ -32,6 +32,20 @@ template <typename Index>
   if (auto* unshared = groups.find_unshared(id)) return *unshared;
   if (groups.find(id) == nullptr) groups.set(ref<replica_group>{new replica_group{id}});
   return editable(groups, id);
+}
+
+void erase_deployed_member(replica_group& group, std::string_view id) {
+  if (const auto erased = group.deployed_members.erase(id)) {
+    group.in_id_order.erase(erased.get());
+    group.in_priority_order.erase(erased.get());
+  }
+}
+
+void put_deployed_member(replica_group& group, const ref<deployed_adapter>& member) {
+  erase_deployed_member(group, member->id());
+  group.deployed_members.set(member);
+  group.in_id_order.insert(member.get());
+  group.in_priority_order.insert(member.get());
 }
 
 void drop_if_unused(group_map& groups, std::string_view id) {
@@ -129,7 +143,7 @@ void state_editor::deploy(const application& application) {
   }
   for (const auto& entry : application.owned->adapters) {
     ref<deployed_adapter> adapter{new deployed_adapter{entry, application.name}};
-    if (!entry.replica_group.empty()) editable_group(state_.groups_, entry.replica_group).deployed_members.set(adapter);
+    if (!entry.replica_group.empty()) put_deployed_member(editable_group(state_.groups_, entry.replica_group), adapter);
     state_.deployed_adapters_.set(std::move(adapter));
     deploy_objects(entry.objects, entry.id, application.name);
     for (const auto& allocatable : entry.allocatables) {
@@ -153,7 +167,7 @@ void state_editor::undeploy(const application& application) {
     erase_objects(entry.objects);
     for (const auto& allocatable : entry.allocatables) state_.allocatables_.erase(view_of(allocatable.id));
     if (!entry.replica_group.empty() && state_.groups_.find(entry.replica_group) != nullptr) {
-      editable(state_.groups_, entry.replica_group).deployed_members.erase(entry.id);
+      erase_deployed_member(editable(state_.groups_, entry.replica_group), entry.id);
       drop_if_unused(state_.groups_, entry.replica_group);
     }
     state_.deployed_adapters_.erase(entry.id);
@@ -167,4 +181,4 @@ void state_editor::undeploy(const application& application) {
   }
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

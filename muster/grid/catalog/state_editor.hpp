@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// Changes a state record by record, and updates its indexes: the objects of each type, the members of groups, and the
 /// *entries* of applications (the servers, adapters, groups and objects that they deploy). The editor validates
@@ -50,4 +50,4 @@ class state_editor {
   state& state_;
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -6,7 +6,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::uint8_t token_format = 1;
@@ -94,4 +94,4 @@ result<access_token> decode_token(byte_view input) {
   return out;
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

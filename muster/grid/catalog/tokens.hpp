@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/catalog/row.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// A bearer token that all replicas and agents accept. The order of the members is the stored format.
 struct access_token {
@@ -45,4 +45,4 @@ struct remove_token {
 /// Decodes a token's row. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<access_token> decode_token(byte_view input);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 TEST(adding_a_token, says_whether_the_name_or_the_hash_is_taken) {
@@ -22,4 +22,4 @@ TEST(adding_a_token, says_whether_the_name_or_the_hash_is_taken) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

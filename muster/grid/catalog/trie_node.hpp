@@ -10,7 +10,7 @@
 
 #include <boost/smart_ptr/intrusive_ptr.hpp>
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 template <typename Record>
 class trie_node;
@@ -167,4 +167,4 @@ class trie_node {
   std::uint32_t capacity_;
 };
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -5,7 +5,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/base/instant.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// How a rollout replaces an application's servers. The strategy belongs to the application, not to one of its
 /// versions.
@@ -28,4 +28,4 @@ inline void write_strategy(byte_writer& out, const update_strategy& strategy) {
   return {in.u8() != 0, read_time(), read_time()};
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

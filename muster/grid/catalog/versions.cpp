@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 constexpr std::uint8_t version_row_format = 1;
@@ -105,4 +105,4 @@ result<former_version> read_version_row(std::uint64_t key, byte_view value) {
   return in.finish("an entry in an application's history").transform([&] { return std::move(out); });
 }
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

@@ -12,7 +12,7 @@
 
 /// The versions of an application. Each change of its descriptor creates a version, unless it changes only the number
 /// or placement of `muster run` copies. See docs/internals/adr/0042-a-change-keeps-the-version-that-it-replaces.md.
-namespace muster::catalog {
+namespace muster::grid::catalog {
 
 /// How many versions of an application are kept, including the current one. Each replica prunes its own history, so
 /// changing this limit or the next would make replicas diverge.
@@ -52,4 +52,4 @@ void append_history_rows(const version_history& before, const version_history& a
 /// Decodes the row of an earlier version. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<former_version> read_version_row(std::uint64_t key, byte_view value);
 
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

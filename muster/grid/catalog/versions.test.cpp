@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/row_cursor.hpp"
 #include "tests/support/golden.hpp"
 
-namespace muster::catalog {
+namespace muster::grid::catalog {
 namespace {
 
 using ::testing::ElementsAre;
@@ -152,4 +152,4 @@ TEST(versions_and_stable_times, have_their_golden_bytes) {
 }
 
 }  // namespace
-}  // namespace muster::catalog
+}  // namespace muster::grid::catalog

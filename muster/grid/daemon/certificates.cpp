@@ -22,7 +22,7 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/openssl_error.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 template <auto Free>
@@ -56,7 +56,7 @@ struct certificate_content {
 };
 
 std::unexpected<error> openssl_failure(std::string_view action) {
-  return fail(errc::unavailable, "OpenSSL cannot {}: {}", action, take_openssl_error());
+  return fail(errc::unavailable, "OpenSSL cannot {}: {}", action, os::take_openssl_error());
 }
 
 /// Reads a key or a certificate from a PEM file. `no_password` keeps OpenSSL from prompting on the terminal.
@@ -68,7 +68,7 @@ result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::strin
   pem_password_cb* const no_password = [](char*, int, int, void*) { return -1; };
   Owner object{buffer ? parse(buffer.get(), nullptr, no_password, nullptr) : nullptr};
   if (object) return object;
-  const auto reason = take_openssl_error();
+  const auto reason = os::take_openssl_error();
   if (text->contains("----------BEGIN")) {
     return fail(errc::invalid_argument, "'{}' lacks a line break between an END line and the next BEGIN line; add it",
                 file.string());
@@ -212,7 +212,7 @@ result<key_pair> read_authority(const std::filesystem::path& folder) {
   }
   if (X509_check_private_key(certificate->get(), key->get()) != 1) {
     return fail(errc::invalid_argument, "in '{}', {} does not match the key {} ({})", folder.string(), authority_file,
-                authority_key_file, take_openssl_error());
+                authority_key_file, os::take_openssl_error());
   }
   if (X509_cmp_current_time(X509_get0_notAfter(certificate->get())) <= 0) {
     return fail(errc::invalid_argument,
@@ -294,7 +294,7 @@ result<issued_certificate> write_machine_folder(certificate_content content, con
   content.extensions.insert(content.extensions.end(),
                             {{NID_subject_key_identifier, "hash"},
                              {NID_authority_key_identifier, "keyid,issuer"},
-                             {NID_netscape_comment, fmt::format("{}{}", time_comment_lead, wall_clock_ms())}});
+                             {NID_netscape_comment, fmt::format("{}{}", time_comment_lead, os::wall_clock_ms())}});
   const auto authority = read_authority(order.authority_folder);
   if (!authority) return fail(authority.error());
   const auto made = make_key_pair(content, &*authority);
@@ -376,7 +376,7 @@ result<issued_certificate> renew_certificate(const renewal_order& order) {
     return fail(
         errc::permission_denied,
         "the CA in '{}' has not signed '{}' ({}); if you are replacing the CA, name the one that has with --old-ca",
-        order.signer_folder.string(), file.string(), take_openssl_error());
+        order.signer_folder.string(), file.string(), os::take_openssl_error());
   }
   const std::chrono::milliseconds validity{to_time_ms(X509_get0_notAfter(existing->get())) -
                                            to_time_ms(X509_get0_notBefore(existing->get()))};
@@ -389,4 +389,4 @@ result<issued_certificate> renew_certificate(const renewal_order& order) {
       {.identity = *identity, .authority_folder = order.authority_folder, .folder = order.folder});
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

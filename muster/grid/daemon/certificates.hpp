@@ -13,7 +13,7 @@
 struct x509_st;
 
 /// Creates a grid's certificate authority (CA), and issues the certificates of its machines (docs/reference/access.md).
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// The files in a machine's TLS directory. The CA's directory has `authority_file` and `authority_key_file`.
 inline constexpr std::string_view authority_file = "ca.pem";
@@ -76,4 +76,4 @@ struct renewal_order {
 /// Fails with `permission_denied` unless the CA in `order.signer_folder` has signed the existing certificate.
 [[nodiscard]] result<issued_certificate> renew_certificate(const renewal_order& order);
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

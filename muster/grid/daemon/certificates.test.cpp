@@ -5,7 +5,7 @@
 
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 TEST(certificates, the_identity_is_read_back_and_an_authority_has_none) {
@@ -26,4 +26,4 @@ TEST(certificates, the_identity_is_read_back_and_an_authority_has_none) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -8,17 +8,17 @@
 #include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 result<void> check_host(std::string_view property, std::string_view value, const std::string& host) {
-  if (is_numeric_host(host)) {
-    if (may_be_own_address(host)) return {};
+  if (os::is_numeric_host(host)) {
+    if (os::may_be_own_address(host)) return {};
     return fail(errc::invalid_argument,
                 "{}={}: {} is not an address of this machine; use an address or a name of this machine", property,
                 value, host);
   }
-  const auto addresses = addresses_of(host);
+  const auto addresses = os::addresses_of(host);
   if (addresses) return {};
   return fail(errc::invalid_argument, "{}={}: {}; use an address or a name of this machine", property, value,
               addresses.error().message);
@@ -36,8 +36,8 @@ result<void> check_endpoints(std::string_view property, const std::string& endpo
   return {};
 }
 
-result<void> check_discovery_hosts(const config::discovery_settings& discovery) {
-  if (!is_numeric_host(discovery.address)) {
+result<void> check_discovery_hosts(const discovery_settings& discovery) {
+  if (!os::is_numeric_host(discovery.address)) {
     return fail(errc::invalid_argument,
                 "IceGrid.Registry.Discovery.Address={}: expected the IPv4 or IPv6 address of a multicast group, such "
                 "as 239.255.0.1 or ff15::1",
@@ -48,7 +48,7 @@ result<void> check_discovery_hosts(const config::discovery_settings& discovery) 
   if (!parsed) return fail(parsed.error());
   for (const auto& endpoint : *parsed) {
     // Skip numeric hosts: here they are multicast addresses, which belong to no machine.
-    if (!endpoint.host || is_numeric_host(*endpoint.host)) continue;
+    if (!endpoint.host || os::is_numeric_host(*endpoint.host)) continue;
     if (auto checked = check_host("IceGrid.Registry.Discovery.Endpoints", discovery.endpoints, *endpoint.host);
         !checked) {
       return checked;
@@ -59,7 +59,7 @@ result<void> check_discovery_hosts(const config::discovery_settings& discovery) 
 
 }  // namespace
 
-result<void> check_hosts(const config::registry_settings& settings) {
+result<void> check_hosts(const registry_settings& settings) {
   const auto& configured = settings.endpoints;
   for (const auto& [property, endpoints] : {
            std::pair<std::string_view, const std::string&>{"IceGrid.Registry.Client.Endpoints", configured.client},
@@ -76,4 +76,4 @@ result<void> check_hosts(const config::registry_settings& settings) {
                     settings.http->host);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

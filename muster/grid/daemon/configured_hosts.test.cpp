@@ -3,25 +3,25 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-config::registry_settings valid_settings() {
-  config::registry_settings out;
+registry_settings valid_settings() {
+  registry_settings out;
   out.endpoints.client = R"(tcp -h 127.0.0.1 -p 4061:tcp -h 0.0.0.0:ws -p 1:tcp -h *)";
   out.endpoints.server = "default";
   out.endpoints.internal = "tcp -h localhost";
   out.discovery.address = "239.255.0.1";
   out.discovery.enabled = true;
   out.discovery.endpoints = "udp -h 239.255.0.1 -p 4061";
-  out.http = config::http_settings{"localhost", 9061};
+  out.http = http_settings{"localhost", 9061};
   return out;
 }
 
-std::string refusal_of(const config::registry_settings& settings) {
+std::string refusal_of(const registry_settings& settings) {
   const auto checked = check_hosts(settings);
   return checked ? "not refused" : checked.error().message;
 }
@@ -67,4 +67,4 @@ TEST(configured_hosts, in_the_discovery_address_and_endpoints_are_checked) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -8,7 +8,7 @@
 
 #include "muster/grid/daemon/text_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 /// The hash against which an unknown user's password is checked if the file has no hash. The prefix $6$ selects
@@ -106,4 +106,4 @@ bool crypt_password_file::accepts(std::string_view user, std::string_view passwo
   return computed != nullptr && computed[0] != '*' && constant_time_equal(computed, hash) && !is_decoy;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -9,7 +9,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Users and the hashes of their passwords, in the format of Ice's crypt password files: one line `user hash` for each
 /// user. The hash has the format of crypt(5), as printed by `icehashpassword` and `mkpasswd`. Blank lines and lines
@@ -42,4 +42,4 @@ class crypt_password_file {
   std::string decoy_hash_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -11,7 +11,7 @@
 #include "muster/grid/daemon/crypt_password_worker.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::HasSubstr;
@@ -127,4 +127,4 @@ TEST(crypt_password_worker, refuses_checks_beyond_its_limit_and_answers_each_onc
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

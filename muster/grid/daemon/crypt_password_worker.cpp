@@ -4,14 +4,14 @@
 
 #include "muster/os/thread_start.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 crypt_password_worker::crypt_password_worker(crypt_password_file passwords)
-    : passwords_{std::move(passwords)}, thread_{start_thread("passwords", [this] { run(); })} {}
+    : passwords_{std::move(passwords)}, thread_{os::start_thread("passwords", [this] { run(); })} {}
 
 crypt_password_worker::~crypt_password_worker() {
   {
-    const std::lock_guard guard{mutex_};
+    const mutex_guard guard{mutex_};
     is_stopping_ = true;
   }
   changed_.notify_one();
@@ -21,7 +21,7 @@ crypt_password_worker::~crypt_password_worker() {
 
 void crypt_password_worker::check(std::string user, std::string password, answer done) {
   {
-    const std::lock_guard guard{mutex_};
+    const mutex_guard guard{mutex_};
     if (queue_.size() < waiting_max && !is_stopping_) {
       queue_.push_back({std::move(user), std::move(password), std::move(done)});
       changed_.notify_one();
@@ -32,9 +32,9 @@ void crypt_password_worker::check(std::string user, std::string password, answer
 }
 
 void crypt_password_worker::run() {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   for (;;) {
-    changed_.wait(lock, [this] { return is_stopping_ || !queue_.empty(); });
+    while (!is_stopping_ && queue_.empty()) changed_.wait(lock);
     if (is_stopping_) return;
     request next = std::move(queue_.front());
     queue_.pop_front();
@@ -44,4 +44,4 @@ void crypt_password_worker::run() {
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

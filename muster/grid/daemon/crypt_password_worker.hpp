@@ -4,14 +4,14 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <thread>
 
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/crypt_password_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// A thread that checks passwords. A check is slow on purpose, so threads that serve requests queue their checks here.
 /// When the queue is full, further checks are refused immediately. A flood of logins thus occupies only this thread.
@@ -41,11 +41,11 @@ class crypt_password_worker {
   void run();
 
   const crypt_password_file passwords_;
-  std::mutex mutex_;
+  checked_mutex mutex_;
   std::condition_variable changed_;
-  std::deque<request> queue_;
-  bool is_stopping_{false};
+  std::deque<request> queue_ MUSTER_GUARDED_BY(mutex_);
+  bool is_stopping_ MUSTER_GUARDED_BY(mutex_){false};
   std::thread thread_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -14,7 +14,7 @@
 #include <system_error>
 #include <utility>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr char ready_byte = 'R';
@@ -25,7 +25,7 @@ void print_error(const std::string& program, const std::string& message) {
   std::fflush(stderr);
 }
 
-void send_status(const file_descriptor& to_command, char status, const std::string& note = {}) {
+void send_status(const os::file_descriptor& to_command, char status, const std::string& note = {}) {
   const std::string message = status + note;
   // Ignore a failed write: the command that started the daemon may have exited already.
   (void)!::write(to_command.get(), message.data(), message.size());
@@ -34,7 +34,7 @@ void send_status(const file_descriptor& to_command, char status, const std::stri
 /// Lets a forked process report a failed start before the `daemon_link` exists.
 struct startup {
   const daemon_options& options;
-  file_descriptor to_command;
+  os::file_descriptor to_command;
 
   /// Prints `message` and exits. The daemon still shares the standard error of the command that started it.
   [[noreturn]] void abort(const std::string& message) const {
@@ -44,7 +44,7 @@ struct startup {
   }
 };
 
-[[noreturn]] void exit_with_daemon_status(const std::string& program, const file_descriptor& from_daemon) {
+[[noreturn]] void exit_with_daemon_status(const std::string& program, const os::file_descriptor& from_daemon) {
   char status = 0;
   ssize_t bytes_read = -1;
   do {
@@ -60,7 +60,7 @@ struct startup {
 }
 
 void redirect_to_null(std::initializer_list<int> descriptors) {
-  const file_descriptor null_device{::open("/dev/null", O_RDWR | O_CLOEXEC)};
+  const os::file_descriptor null_device{::open("/dev/null", O_RDWR | O_CLOEXEC)};
   if (!null_device) return;
   for (const int descriptor : descriptors) (void)::dup2(null_device.get(), descriptor);
 }
@@ -83,18 +83,18 @@ void close_inherited(int kept_fd) {
   (void)::close_range(kept + 1, ~0U, 0);
 }
 
-file_descriptor open_pid_file(const std::filesystem::path& file) {
-  return file_descriptor{::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)};
+os::file_descriptor open_pid_file(const std::filesystem::path& file) {
+  return os::file_descriptor{::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)};
 }
 
 std::string pid_file_failure(const std::filesystem::path& file) {
-  const std::string cause = system_message(errno);
+  const std::string cause = os::system_message(errno);
   return fmt::format("--pidfile {}: cannot be written: {}", file.string(), cause);
 }
 
 /// The process id in the file, or 0 if it contains none.
 pid_t pid_in(const std::filesystem::path& file) {
-  const bytes content = read_file(file, 32).value_or(bytes{});
+  const bytes content = os::read_file(file, 32).value_or(bytes{});
   const std::string text{content.begin(), content.end()};
   const auto number = config::parse_integer(text.substr(0, text.find('\n'))).value_or(0);
   return number > 0 && number <= std::numeric_limits<pid_t>::max() ? static_cast<pid_t>(number) : 0;
@@ -102,10 +102,10 @@ pid_t pid_in(const std::filesystem::path& file) {
 
 result<void> redirect_stream(int stream, std::string_view property, const std::string& file) {
   if (file.empty()) return {};
-  const file_descriptor out{::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
+  const os::file_descriptor out{::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
   if (out && ::dup2(out.get(), stream) == stream) return {};
   return fail(errc::unavailable, "{}={}: {}; expected a writable file in an existing directory", property, file,
-              system_message(errno));
+              os::system_message(errno));
 }
 
 }  // namespace
@@ -129,14 +129,14 @@ result<daemon_link> daemonise(const daemon_options& options) {
   open_missing_standard_streams();
   int pipe_ends[2] = {-1, -1};
   if (::pipe2(pipe_ends, O_CLOEXEC) != 0) {
-    return fail(errc::unavailable, "--daemon: cannot create a pipe: {}", system_message(errno));
+    return fail(errc::unavailable, "--daemon: cannot create a pipe: {}", os::system_message(errno));
   }
-  file_descriptor from_daemon{pipe_ends[0]};
-  startup start{options, file_descriptor{pipe_ends[1]}};
+  os::file_descriptor from_daemon{pipe_ends[0]};
+  startup start{options, os::file_descriptor{pipe_ends[1]}};
 
   std::fflush(nullptr);  // flush before the fork, or each process would print the buffered text
   const pid_t child = ::fork();
-  if (child < 0) return fail(errc::unavailable, "--daemon: cannot create a process: {}", system_message(errno));
+  if (child < 0) return fail(errc::unavailable, "--daemon: cannot create a process: {}", os::system_message(errno));
   if (child > 0) {
     start.to_command = {};
     (void)::waitpid(child, nullptr, 0);
@@ -146,13 +146,13 @@ result<daemon_link> daemonise(const daemon_options& options) {
   from_daemon = {};
   // `setsid` makes this process a session leader. A session leader that opens a terminal may acquire it as its
   // controlling terminal. So fork again: the grandchild is not a session leader.
-  if (::setsid() < 0) start.abort(fmt::format("--daemon: cannot create a session: {}", system_message(errno)));
+  if (::setsid() < 0) start.abort(fmt::format("--daemon: cannot create a session: {}", os::system_message(errno)));
   const pid_t grandchild = ::fork();
-  if (grandchild < 0) start.abort(fmt::format("--daemon: cannot create a process: {}", system_message(errno)));
+  if (grandchild < 0) start.abort(fmt::format("--daemon: cannot create a process: {}", os::system_message(errno)));
   if (grandchild > 0) ::_exit(0);
 
   if (!options.keeps_directory && ::chdir("/") != 0) {
-    start.abort(fmt::format("--daemon: cannot change to the directory /: {}", system_message(errno)));
+    start.abort(fmt::format("--daemon: cannot change to the directory /: {}", os::system_message(errno)));
   }
   if (!options.keeps_file_descriptors) {
     close_inherited(start.to_command.get());
@@ -218,4 +218,4 @@ daemon_link::~daemon_link() {
   if (!std::filesystem::remove(pid_file_, ignored)) (void)!::ftruncate(open_pid_file_.get(), 0);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

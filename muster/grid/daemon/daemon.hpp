@@ -6,7 +6,7 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 struct daemon_options {
   std::string program{"muster"};   ///< the program's name in error messages
@@ -48,9 +48,9 @@ class daemon_link {
   daemon_link() = default;
   [[nodiscard]] result<void> replace_pid();
 
-  file_descriptor to_command_;
+  os::file_descriptor to_command_;
   std::filesystem::path pid_file_;
-  file_descriptor open_pid_file_;  ///< kept open, to stay writable after Ice.ChangeUser drops root privileges
+  os::file_descriptor open_pid_file_;  ///< kept open, to stay writable after Ice.ChangeUser drops root privileges
   bool keeps_output_{};
   bool keeps_error_{};
 };
@@ -66,4 +66,4 @@ class daemon_link {
 /// Appends standard output and error to these files (properties Ice.StdOut, Ice.StdErr). An empty name is ignored.
 [[nodiscard]] result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file);
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -18,7 +18,7 @@
 
 #include "muster/grid/daemon/service_notify.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::HasSubstr;
@@ -188,7 +188,7 @@ TEST_F(daemon_start, closes_descriptors_that_it_inherits) {
 #ifdef MUSTER_HAVE_SYSTEMD
 TEST_F(daemon_start, notifies_the_service_manager) {
   const std::string path = (directory_ / "notify").string();
-  const file_descriptor manager{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  const os::file_descriptor manager{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   ASSERT_LT(path.size(), sizeof address.sun_path);
@@ -211,4 +211,4 @@ TEST_F(daemon_start, notifies_the_service_manager) {
 #endif
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -8,7 +8,7 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 std::string value_of(const config::property_map& properties, std::string_view name) {
@@ -18,7 +18,7 @@ std::string value_of(const config::property_map& properties, std::string_view na
 
 bool has_terminal() {
   // Test /dev/tty, because that is where OpenSSL asks for a password.
-  const file_descriptor terminal{::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)};
+  const os::file_descriptor terminal{::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)};
   return static_cast<bool>(terminal);
 }
 
@@ -39,7 +39,7 @@ result<void> check_encrypted_key(const config::property_map& properties) {
   constexpr std::size_t file_bytes_max = std::size_t{1} << 20U;
   // If `file` is absolute, operator/ ignores the default directory.
   const auto content =
-      read_file(std::filesystem::path{value_of(properties, "IceSSL.DefaultDir")} / file, file_bytes_max);
+      os::read_file(std::filesystem::path{value_of(properties, "IceSSL.DefaultDir")} / file, file_bytes_max);
   if (!content || !is_encrypted({reinterpret_cast<const char*>(content->data()), content->size()})) return {};
   if (has_terminal()) return {};
   return fail(errc::invalid_argument,
@@ -48,4 +48,4 @@ result<void> check_encrypted_key(const config::property_map& properties) {
               name, file);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -20,7 +20,7 @@
 #include "muster/base/log_line.hpp"
 #include "muster/grid/daemon/log_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr const char* line_pattern = "time=%Y-%m-%dT%H:%M:%S.%eZ level=%^%l%$ %v";
@@ -87,15 +87,15 @@ result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bou
               opened.error().message);
 }
 
-result<spdlog::sink_ptr> make_sink(const config::log_settings& settings) {
+result<spdlog::sink_ptr> make_sink(const log_settings& settings) {
   switch (settings.target) {
-    case config::log_target::standard_error: return standard_error_sink();
-    case config::log_target::file: return file_sink(settings.file, {settings.file_bytes_max, settings.archives_max});
-    case config::log_target::syslog:
+    case log_target::standard_error: return standard_error_sink();
+    case log_target::file: return file_sink(settings.file, {settings.file_bytes_max, settings.archives_max});
+    case log_target::syslog:
       // The LOG_* facilities of <syslog.h> are the numbers of RFC 5424, shifted by 3 bits.
       return std::make_shared<spdlog::sinks::syslog_sink_mt>(settings.program, LOG_PID, settings.syslog_facility << 3,
                                                              /*enable_formatting=*/true);
-    case config::log_target::journal:
+    case log_target::journal:
 #ifdef MUSTER_HAVE_SYSTEMD
       return std::make_shared<spdlog::sinks::systemd_sink_mt>(settings.program, /*enable_formatting=*/true);
 #else
@@ -105,13 +105,11 @@ result<spdlog::sink_ptr> make_sink(const config::log_settings& settings) {
   return standard_error_sink();
 }
 
-bool writes_its_own_time(config::log_target target) {
-  return target == config::log_target::syslog || target == config::log_target::journal;
-}
+bool writes_its_own_time(log_target target) { return target == log_target::syslog || target == log_target::journal; }
 
 }  // namespace
 
-result<std::unique_ptr<log>> log::open(const config::log_settings& settings) {
+result<std::unique_ptr<log>> log::open(const log_settings& settings) {
   auto sink = make_sink(settings);
   if (!sink) return fail(sink.error());
   auto logger = std::make_shared<spdlog::logger>(settings.program, std::move(*sink));
@@ -129,4 +127,4 @@ void log::write(const event& entry) {
   logger_->log(to_spdlog(entry.level), spdlog::string_view_t{to_log_line(entry)});
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -10,7 +10,7 @@ namespace spdlog {
 class logger;
 }
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// The process's log. Each event is one line, `time=… level=… event=… key=value …`, with the time in UTC, to the
 /// millisecond. Syslog and the journal record time and level themselves. Standard error has colours only if it is a
@@ -22,7 +22,7 @@ class log final : public event_log {
  public:
   /// Fails with `unavailable` if the file cannot be opened, or `unsupported` if the settings ask for the journal and
   /// this program was built without systemd.
-  [[nodiscard]] static result<std::unique_ptr<log>> open(const config::log_settings& settings);
+  [[nodiscard]] static result<std::unique_ptr<log>> open(const log_settings& settings);
   ~log() override;
 
   [[nodiscard]] bool wants(severity level) const noexcept override { return level >= min_level_; }
@@ -35,4 +35,4 @@ class log final : public event_log {
   std::shared_ptr<spdlog::logger> logger_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -14,7 +14,7 @@
 
 #include "muster/base/log_line.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::HasSubstr;
@@ -53,8 +53,8 @@ class log_file : public ::testing::Test {
   }
   void TearDown() override { std::filesystem::remove_all(directory_); }
 
-  [[nodiscard]] config::log_settings settings(severity level) const {
-    return {level, config::log_target::file, (directory_ / "x.log").string(), "muster"};
+  [[nodiscard]] log_settings settings(severity level) const {
+    return {level, log_target::file, (directory_ / "x.log").string(), "muster"};
   }
 
   [[nodiscard]] std::string content() const {
@@ -106,7 +106,7 @@ TEST_F(log_file, keeps_lines_of_several_threads_intact) {
 }
 
 TEST_F(log_file, that_cannot_be_opened_is_named_in_the_error) {
-  const auto log = log::open({severity::info, config::log_target::file, directory_.string(), "muster"});
+  const auto log = log::open({severity::info, log_target::file, directory_.string(), "muster"});
   ASSERT_FALSE(log);
   EXPECT_EQ(log.error().code, errc::unavailable);
   EXPECT_THAT(log.error().message, HasSubstr("Ice.LogFile=" + directory_.string()));
@@ -114,7 +114,7 @@ TEST_F(log_file, that_cannot_be_opened_is_named_in_the_error) {
 
 TEST_F(log_file, creates_no_directory) {
   const auto file = directory_ / "missing" / "log";
-  const auto log = log::open({severity::info, config::log_target::file, file.string(), "muster"});
+  const auto log = log::open({severity::info, log_target::file, file.string(), "muster"});
   ASSERT_FALSE(log);
   EXPECT_EQ(log.error().message,
             fmt::format("Ice.LogFile={}: the directory '{}' does not exist; expected a file in an existing directory",
@@ -123,4 +123,4 @@ TEST_F(log_file, creates_no_directory) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

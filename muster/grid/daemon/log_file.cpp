@@ -15,7 +15,7 @@
 
 #include "muster/config/number_text.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 /// A log's archives, oldest first. For example, `name-20240131-120000-2.log` has the key {"20240131-120000", 2}.
@@ -65,8 +65,8 @@ result<log_file> log_file::open(const std::filesystem::path& path, limits bounds
 }
 
 result<void> log_file::reopen() {
-  file_descriptor fd{::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
-  if (!fd) return fail(errc::unavailable, "{}", system_message(errno));
+  os::file_descriptor fd{::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
+  if (!fd) return fail(errc::unavailable, "{}", os::system_message(errno));
   file_ = std::move(fd);
   return {};
 }
@@ -78,7 +78,7 @@ result<void> log_file::make_room(std::size_t line_bytes) {
   if (static_cast<std::uint64_t>(status.st_size) + line_bytes <= limits_.bytes_max) return {};
   const auto archive = next_archive_path(path_);
   if (::rename(path_.c_str(), archive.c_str()) != 0 && errno != ENOENT) {
-    return fail(errc::unavailable, "{}", system_message(errno));
+    return fail(errc::unavailable, "{}", os::system_message(errno));
   }
   remove_old_archives();
   return reopen();
@@ -93,4 +93,4 @@ void log_file::remove_old_archives() const {
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -7,7 +7,7 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// The log file that the property Ice.LogFile names. When `name.log` is full, it is archived as in Ice: renamed to
 /// `name-YYYYMMDD-HHMMSS[-N].log`. Not thread-safe.
@@ -34,7 +34,7 @@ class log_file {
 
   std::filesystem::path path_;
   limits limits_;
-  file_descriptor file_;
+  os::file_descriptor file_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -11,7 +11,7 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 /// Gives the file `from` the name `to`, unless that name exists. Tries `RENAME_NOREPLACE` and then a hard link, because
@@ -26,16 +26,16 @@ bool publish_without_replacing(const char* from, const char* to) {
 result<void> create_new_file(const std::filesystem::path& file, std::string_view content, mode_t mode) {
   const auto failure = fmt::format("cannot create '{}'", file.string());
   std::string temporary = file.string() + ".XXXXXX";
-  const file_descriptor out{::mkostemp(temporary.data(), O_CLOEXEC)};
-  if (!out) return storage_failure(errno, failure);
-  auto outcome = write_all(out.get(), bytes{content.begin(), content.end()}, file);
+  const os::file_descriptor out{::mkostemp(temporary.data(), O_CLOEXEC)};
+  if (!out) return os::storage_failure(errno, failure);
+  auto outcome = os::write_all(out.get(), bytes{content.begin(), content.end()}, file);
   if (outcome && (::fchmod(out.get(), mode) != 0 || ::fsync(out.get()) != 0 ||
                   !publish_without_replacing(temporary.c_str(), file.c_str()))) {
     outcome = errno == EEXIST ? fail(errc::already_exists, "'{}' exists already", file.string())
-                              : storage_failure(errno, failure);
+                              : os::storage_failure(errno, failure);
   }
   ::unlink(temporary.c_str());
-  return outcome ? sync_directory(file.has_parent_path() ? file.parent_path() : ".") : outcome;
+  return outcome ? os::sync_directory(file.has_parent_path() ? file.parent_path() : ".") : outcome;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -7,7 +7,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 inline constexpr mode_t secret_file_mode = 0600;
 inline constexpr mode_t public_file_mode = 0644;
@@ -16,4 +16,4 @@ inline constexpr mode_t public_file_mode = 0644;
 /// file have wider permissions than `mode`.
 [[nodiscard]] result<void> create_new_file(const std::filesystem::path& file, std::string_view content, mode_t mode);
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -9,7 +9,7 @@
 #include "muster/net/sockets.hpp"
 #include "muster/os/native_address.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 std::vector<int> own_file_descriptors() {
   std::vector<int> out;
@@ -23,7 +23,7 @@ std::vector<int> own_file_descriptors() {
 }
 
 std::uint16_t local_port_of(int socket) {
-  const auto address = native_address::of_socket(socket);
+  const auto address = os::native_address::of_socket(socket);
   return address.family() == AF_INET || address.family() == AF_INET6 ? address.port() : 0;
 }
 
@@ -35,4 +35,4 @@ std::set<std::uint16_t> own_listening_ports() {
   return out;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -4,7 +4,7 @@
 #include <set>
 #include <vector>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// This process's open file descriptors, without the standard streams. Another thread may close any of them meanwhile.
 [[nodiscard]] std::vector<int> own_file_descriptors();
@@ -15,4 +15,4 @@ namespace muster::os {
 /// The TCP ports on which this process listens.
 [[nodiscard]] std::set<std::uint16_t> own_listening_ports();
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

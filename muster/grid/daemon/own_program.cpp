@@ -22,7 +22,7 @@
 #include "muster/grid/daemon/own_files.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr const char* successor_variable = "MUSTER_IS_SUCCESSOR";
@@ -60,7 +60,7 @@ std::optional<std::string> read_last_line(int pipe, instant deadline) {
   std::string text;
   for (std::array<char, 4096> piece{};;) {
     pollfd input{pipe, POLLIN, 0};
-    if (now() >= deadline || is_stop_pending()) return std::nullopt;
+    if (os::now() >= deadline || is_stop_pending()) return std::nullopt;
     if (::poll(&input, 1, /*timeout=*/100) <= 0) continue;
     const auto size = ::read(pipe, piece.data(), piece.size());
     if (size <= 0) break;
@@ -108,8 +108,8 @@ std::string own_program::chain_of_parent() {
 result<std::string> own_program::ask(question asked, const running_certificate& certificate) const {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(execution_failure(path_));
-  const file_descriptor output{ends[0]};
-  file_descriptor for_child{ends[1]};
+  const os::file_descriptor output{ends[0]};
+  os::file_descriptor for_child{ends[1]};
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
@@ -131,7 +131,7 @@ result<std::string> own_program::ask(question asked, const running_certificate& 
   errno = failure;
   if (failure != 0) return fail(execution_failure(path_));
   for_child = {};
-  auto line = read_last_line(output.get(), now() + trial_time_max);
+  auto line = read_last_line(output.get(), os::now() + trial_time_max);
   if (!line) ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);
   if (!line) {
@@ -156,4 +156,4 @@ error own_program::replace(passed_sockets sockets) const {
   return execution_failure(path_);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -11,7 +11,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Lets a daemon reload by replacing itself with the binary that is now installed at its path. Records the path,
 /// arguments, environment and working directory with which the process was started.
@@ -65,4 +65,4 @@ class own_program {
   bool is_successor_{false};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -10,12 +10,12 @@
 #include "muster/net/sockets.hpp"
 #include "muster/os/native_address.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 passed_sockets passed_sockets::find() {
   passed_sockets out;
   for (const int fd : own_file_descriptors()) {
-    const auto family = native_address::of_socket(fd).family();
+    const auto family = os::native_address::of_socket(fd).family();
     if (family != AF_INET && family != AF_INET6) continue;
     ::fcntl(fd, F_SETFD, FD_CLOEXEC);
     out.sockets_.emplace_back(fd);
@@ -23,7 +23,7 @@ passed_sockets passed_sockets::find() {
   return out;
 }
 
-void passed_sockets::add(std::vector<file_descriptor> sockets) {
+void passed_sockets::add(std::vector<os::file_descriptor> sockets) {
   for (auto& socket : sockets) sockets_.push_back(std::move(socket));
 }
 
@@ -34,12 +34,12 @@ result<net::listening_sockets> passed_sockets::listen(const std::string& host, s
   return opened;
 }
 
-std::vector<file_descriptor> passed_sockets::take(role wanted, std::uint16_t port) {
-  std::vector<file_descriptor> found;
+std::vector<os::file_descriptor> passed_sockets::take(role wanted, std::uint16_t port) {
+  std::vector<os::file_descriptor> found;
   for (auto& socket : std::exchange(sockets_, {})) {
     const int fd = socket.get();
     const bool listens = net::socket_option(fd, SO_TYPE) == SOCK_DGRAM || net::socket_option(fd, SO_ACCEPTCONN) != 0;
-    const bool is_wanted = listens == (wanted == role::listener) && native_address::of_socket(fd).port() == port;
+    const bool is_wanted = listens == (wanted == role::listener) && os::native_address::of_socket(fd).port() == port;
     (is_wanted ? found : sockets_).push_back(std::move(socket));
   }
   return found;
@@ -47,9 +47,9 @@ std::vector<file_descriptor> passed_sockets::take(role wanted, std::uint16_t por
 
 void passed_sockets::keep_open(int first_number) {
   for (auto& socket : sockets_) {
-    if (file_descriptor moved{::fcntl(socket.get(), F_DUPFD, first_number)}; moved) socket = std::move(moved);
+    if (os::file_descriptor moved{::fcntl(socket.get(), F_DUPFD, first_number)}; moved) socket = std::move(moved);
     ::fcntl(socket.get(), F_SETFD, 0);
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

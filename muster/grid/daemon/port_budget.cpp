@@ -8,11 +8,11 @@
 
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 void full_port_log::write(std::string_view reason) {
-  if (log_ == nullptr || now() < next_line_at_) return;
-  next_line_at_ = now() + std::chrono::seconds{10};
+  if (log_ == nullptr || os::now() < next_line_at_) return;
+  next_line_at_ = os::now() + std::chrono::seconds{10};
   log_->write(event{severity::warning, "port_full"}.with("port", port_).with("message", reason));
 }
 
@@ -50,4 +50,4 @@ void port_budget::share::hold(std::size_t bytes) {
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -10,7 +10,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Logs that a port has reached a limit, at most every ten seconds. Not thread-safe.
 class full_port_log {
@@ -67,4 +67,4 @@ class port_budget {
   std::set<share*> shares_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

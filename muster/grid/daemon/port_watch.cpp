@@ -15,7 +15,7 @@
 #include "muster/grid/daemon/own_files.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr duration poll_interval_min = std::chrono::milliseconds{500};
@@ -29,7 +29,7 @@ std::uint64_t socket_number_of(int fd) {
 
 void break_socket(int fd, std::uint64_t socket_number) {
   // Work on a duplicate, because Ice may close `fd` and reuse that number at any time.
-  const file_descriptor copy{::fcntl(fd, F_DUPFD_CLOEXEC, 0)};
+  const os::file_descriptor copy{::fcntl(fd, F_DUPFD_CLOEXEC, 0)};
   if (socket_number_of(copy.get()) == socket_number) ::shutdown(copy.get(), SHUT_RDWR);
 }
 
@@ -85,4 +85,4 @@ void port_watch::examine(int fd, const std::shared_ptr<port_budget>& budget) {
   one->bytes_read = std::max(one->bytes_read, received - std::min(received, static_cast<std::uint64_t>(unread_bytes)));
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -8,7 +8,7 @@
 #include "muster/grid/daemon/port_budget.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Enforces a `port_budget` on the ports that Ice serves. Ice limits the size of one request, but neither the number of
 /// connections nor their total memory, and it does not expose them. So this class polls the kernel's counters for the
@@ -29,7 +29,7 @@ class port_watch {
   event_log& log_;
   std::map<std::uint16_t, std::shared_ptr<port_budget>> budgets_;
   std::map<std::uint64_t, std::shared_ptr<connection>> connections_;  ///< by the socket's inode number
-  strand strand_{{.name = "port watch"}};
+  os::strand strand_{{.name = "port watch"}};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

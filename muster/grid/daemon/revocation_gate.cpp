@@ -4,22 +4,22 @@
 
 #include <chrono>
 #include <map>
-#include <mutex>
 #include <string>
 #include <utility>
 
 #include <openssl/ssl.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/daemon/certificates.hpp"
 #include "muster/net/tls_dial.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/native_address.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 std::string peer_host_of(int socket) {
-  return native_address::of_peer(socket).transform(&native_address::host).value_or("");
+  return os::native_address::of_peer(socket).transform(&os::native_address::host).value_or("");
 }
 
 }  // namespace
@@ -30,18 +30,16 @@ struct revocation_gate::state {
     trust::credential certificate;
   };
 
-  /// Limits the log to one line a minute for each name, because a revoked machine retries every second. The caller
-  /// holds the mutex.
-  [[nodiscard]] bool is_line_due(const std::string& name) {
+  /// Limits the log to one line a minute for each name, because a revoked machine retries every second.
+  [[nodiscard]] bool is_line_due(const std::string& name) MUSTER_REQUIRES(mutex) {
     auto& next = next_line_at[name];
-    if (now() < next) return false;
-    next = now() + std::chrono::minutes{1};
+    if (os::now() < next) return false;
+    next = os::now() + std::chrono::minutes{1};
     return true;
   }
 
-  /// Returns whether the peer's certificate is revoked. If so, logs a warning, at most once a minute for each name. The
-  /// caller holds the mutex.
-  [[nodiscard]] bool refuses(const connection& peer) {
+  /// Returns whether the peer's certificate is revoked. If so, logs a warning, at most once a minute for each name.
+  [[nodiscard]] bool refuses(const connection& peer) MUSTER_REQUIRES(mutex) {
     if (!is_revoked(revoked, peer.certificate)) return false;
     if (is_line_due(peer.certificate.name)) {
       log.write(event{severity::warning, "revoked_certificate_refused"}
@@ -55,13 +53,13 @@ struct revocation_gate::state {
   }
 
   event_log& log;
-  std::mutex mutex{};
-  trust::revocations revoked{};
+  checked_mutex mutex{};
+  trust::revocations revoked MUSTER_GUARDED_BY(mutex){};
   /// The established connections. Ice frees a connection's `SSL` before it closes the socket, so each of these sockets
   /// is open.
-  std::map<const SSL*, connection> connections{};
-  std::map<std::string, instant> next_line_at{};
-  instant refused_until{};
+  std::map<const SSL*, connection> connections MUSTER_GUARDED_BY(mutex){};
+  std::map<std::string, instant> next_line_at MUSTER_GUARDED_BY(mutex){};
+  instant refused_until MUSTER_GUARDED_BY(mutex){};
 };
 
 namespace {
@@ -72,7 +70,7 @@ using gate_pointer = std::shared_ptr<revocation_gate::state>;
 void release_gate(void* owner, void* stored, CRYPTO_EX_DATA*, int, long, void*) {
   const std::unique_ptr<gate_pointer> gate{static_cast<gate_pointer*>(stored)};
   if (!gate) return;
-  const std::lock_guard lock{(*gate)->mutex};
+  const mutex_guard lock{(*gate)->mutex};
   (*gate)->connections.erase(static_cast<const SSL*>(owner));
 }
 
@@ -97,7 +95,7 @@ int verify_unless_revoked(X509_STORE_CTX* chain, void* /*argument*/) {
   const auto* connection = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto& gate = *gate_of(*connection);
   auto certificate = credential_of(*X509_STORE_CTX_get0_cert(chain));
-  const std::lock_guard lock{gate.mutex};
+  const mutex_guard lock{gate.mutex};
   if (!gate.refuses({SSL_get_fd(connection), std::move(certificate)})) return 1;
   X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
   return 0;
@@ -113,7 +111,7 @@ void watch_after_handshake(const SSL* connection) {
     SSL_set_ex_data(const_cast<SSL*>(connection), gate_index_of_connection(), new gate_pointer{gate});
   }
   const revocation_gate::state::connection peer{SSL_get_fd(connection), credential_of(*certificate)};
-  const std::lock_guard lock{gate->mutex};
+  const mutex_guard lock{gate->mutex};
   gate->connections[connection] = peer;
   if (gate->refuses(peer)) ::shutdown(peer.socket, SHUT_RDWR);
 }
@@ -123,10 +121,12 @@ void note_own_refusal(const SSL& connection) {
   // How long this machine counts as revoked after an alert. This exceeds a daemon's retry interval.
   constexpr std::chrono::seconds refusal_memory{15};
   auto& gate = *gate_of(connection);
-  const std::lock_guard lock{gate.mutex};
+  const mutex_guard lock{gate.mutex};
   // Any peer can send an alert, so believe it only if the peer's certificate has the role `server`.
   const auto peer = gate.connections.find(&connection);
-  if (peer != gate.connections.end() && peer->second.certificate.is_server) gate.refused_until = now() + refusal_memory;
+  if (peer != gate.connections.end() && peer->second.certificate.is_server) {
+    gate.refused_until = os::now() + refusal_memory;
+  }
   if (!gate.is_line_due("")) return;
   gate.log.write(
       event{severity::error, "own_certificate_revoked"}
@@ -155,16 +155,16 @@ revocation_gate::revocation_gate(ssl_ctx_st* context, event_log& log) : state_{n
 }
 
 bool revocation_gate::is_refused() const {
-  const std::lock_guard lock{state_->mutex};
-  return now() < state_->refused_until;
+  const mutex_guard lock{state_->mutex};
+  return os::now() < state_->refused_until;
 }
 
 void revocation_gate::set(const trust::revocations& list) const {
-  const std::lock_guard lock{state_->mutex};
+  const mutex_guard lock{state_->mutex};
   state_->revoked = list;
   for (const auto& [owner, peer] : state_->connections) {
     if (state_->refuses(peer)) ::shutdown(peer.socket, SHUT_RDWR);
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -7,7 +7,7 @@
 
 struct ssl_ctx_st;
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Keeps revoked certificates out of all connections of one TLS context, in both directions. It works below Ice, so it
 /// needs no check at any port or operation. Any thread may call it. The context may outlive the gate.
@@ -29,4 +29,4 @@ class revocation_gate {
   std::shared_ptr<state> state_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

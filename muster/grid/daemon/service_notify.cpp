@@ -1,14 +1,15 @@
 #include "muster/grid/daemon/service_notify.hpp"
 
-#include <mutex>
 #include <optional>
 #include <string>
 
 #ifdef MUSTER_HAVE_SYSTEMD
 #include <systemd/sd-daemon.h>
+
+#include "muster/base/mutex.hpp"
 #endif
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 void notify(const std::string& state) {
@@ -28,14 +29,14 @@ std::string status_line(std::string_view status) {
 }
 
 struct last_status {
-  std::mutex mutex;
-  std::string line;
+  checked_mutex mutex;
+  std::string line MUSTER_GUARDED_BY(mutex);
 };
 
 /// Sends `fields` and a status line: the new one, which it remembers, or else the last one.
 void notify_with_status(const std::string& fields, std::optional<std::string_view> status) {
   static last_status last;
-  const std::lock_guard lock{last.mutex};
+  const mutex_guard lock{last.mutex};
   if (status) last.line = status_line(*status);
   if (!last.line.empty()) notify(fields + last.line);
 }
@@ -54,4 +55,4 @@ void notify_wait_ended() { notify_with_status("", std::nullopt); }
 
 void notify_stopping() { notify("STOPPING=1"); }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

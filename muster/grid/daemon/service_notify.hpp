@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 // Notifications to the service manager (sd_notify(3)). Without a service manager, or if built without systemd, these
 // functions do nothing.
@@ -18,4 +18,4 @@ void notify_waiting(std::string_view reason, bool counts_as_started);
 void notify_wait_ended();
 void notify_stopping();
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

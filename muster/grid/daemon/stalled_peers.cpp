@@ -10,7 +10,7 @@
 #include "muster/grid/daemon/own_files.hpp"
 #include "muster/net/sockets.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 bool has_unacknowledged_bytes(int socket) {
@@ -33,4 +33,4 @@ void stalled_peers::break_connections() {
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { break_connections(); });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

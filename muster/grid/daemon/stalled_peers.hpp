@@ -2,7 +2,7 @@
 
 #include "muster/os/strand.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Keeps peers that have stopped reading from delaying this process's exit. Starting two seconds after its
 /// construction, it shuts down each TCP connection of the process that has unacknowledged bytes.
@@ -13,7 +13,7 @@ class stalled_peers {
  private:
   void break_connections();
 
-  strand strand_{{.name = "stalled peers"}};
+  os::strand strand_{{.name = "stalled peers"}};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -7,10 +7,10 @@
 #include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max, lone_cr line_ends) {
-  const auto content = read_file(file, bytes_max);
+  const auto content = os::read_file(file, bytes_max);
   if (!content) return fail(content.error());
   const std::string text{content->begin(), content->end()};
   if (text.contains('\0')) {
@@ -24,13 +24,13 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
   return std::string{without_byte_order_mark(text)};
 }
 
-result<file_descriptor> file_in_memory(std::string_view text) {
-  file_descriptor file{::memfd_create("text", MFD_CLOEXEC)};
-  if (!file) return storage_failure(errno, "cannot create a file in memory");
+result<os::file_descriptor> file_in_memory(std::string_view text) {
+  os::file_descriptor file{::memfd_create("text", MFD_CLOEXEC)};
+  if (!file) return os::storage_failure(errno, "cannot create a file in memory");
   const auto written =
-      write_all(file.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "memory");
+      os::write_all(file.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "memory");
   if (!written) return fail(written.error());
   return file;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

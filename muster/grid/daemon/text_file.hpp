@@ -7,7 +7,7 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 enum class lone_cr : bool { refused, accepted };
 
@@ -17,6 +17,6 @@ enum class lone_cr : bool { refused, accepted };
                                                  lone_cr line_ends = lone_cr::refused);
 
 /// Creates an anonymous file that holds `text`. This process can open it as `/proc/self/fd/<descriptor>`.
-[[nodiscard]] result<file_descriptor> file_in_memory(std::string_view text);
+[[nodiscard]] result<os::file_descriptor> file_in_memory(std::string_view text);
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

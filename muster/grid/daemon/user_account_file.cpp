@@ -5,7 +5,7 @@
 #include "muster/base/trim.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr std::string_view blanks = " \t\r";
@@ -38,4 +38,4 @@ result<user_accounts> parse_user_accounts(std::string_view text, std::string_vie
   return out;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -9,7 +9,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Maps each user, for example the `user` attribute of a server's descriptor, to an operating system account.
 using user_accounts = std::map<std::string, std::string, std::less<>>;
@@ -25,4 +25,4 @@ inline constexpr std::size_t user_account_file_bytes_max = 16U << 20U;
 [[nodiscard]] result<user_accounts> load_user_accounts(const std::filesystem::path& file);
 [[nodiscard]] result<user_accounts> parse_user_accounts(std::string_view text, std::string_view file_name);
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

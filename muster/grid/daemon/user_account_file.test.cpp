@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::HasSubstr;
@@ -58,4 +58,4 @@ RC_GTEST_PROP(user_account_file, is_read_or_refused_with_any_content, (const std
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

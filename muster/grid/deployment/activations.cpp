@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 void activations::locate(ticket caller, const std::string& id, locator::activation_candidates candidates) {
   if (waiting_locates_ >= shared_.settings.waiting_locates_max) {
@@ -124,9 +124,9 @@ bool activations::try_adapter(search& pending_search, const std::string& adapter
   return running_.contains(adapter);
 }
 
-void activations::begin_activation(const descriptor::adapter_entry& adapter) {
+void activations::begin_activation(const catalog::descriptor::adapter_entry& adapter) {
   if (!running_.try_emplace(adapter.id, activation{adapter.server, adapter.node, shared_.now}).second) return;
-  requests_.start(adapter.id, adapter.node, node_protocol::activate_adapter{adapter.server, adapter.id});
+  requests_.start(adapter.id, adapter.node, node::protocol::activate_adapter{adapter.server, adapter.id});
 }
 
 void activations::answer(const search& pending_search, const request_outcome& outcome) {
@@ -134,4 +134,4 @@ void activations::answer(const search& pending_search, const request_outcome& ou
   for (const auto caller : pending_search.callers) shared_.effects.answers.emplace_back(caller, outcome);
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -6,7 +6,7 @@
 
 #include "muster/grid/deployment/node_requests.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
 /// activation at a time. Requests share one *search* if the replica group's load balancing has chosen the same members
@@ -56,7 +56,7 @@ class activations {
   /// Activates the adapter unless the search has tried it. Returns whether the adapter may still become active.
   [[nodiscard]] bool try_adapter(search& pending_search, const std::string& adapter);
   void mark_late(activation& attempt);
-  void begin_activation(const descriptor::adapter_entry& adapter);
+  void begin_activation(const catalog::descriptor::adapter_entry& adapter);
   void answer(const search& pending_search, const request_outcome& outcome);
 
   shared_state& shared_;
@@ -68,4 +68,4 @@ class activations {
   std::size_t waiting_locates_{0};
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -1,6 +1,6 @@
 #include "muster/grid/deployment/tracker_fixture.test.hpp"
 
-namespace muster::deployment::tests {
+namespace muster::grid::deployment::tests {
 namespace {
 
 /// Node "n" has two inactive servers, "a" and "b". Each server has one adapter, with the same id as the server.
@@ -162,4 +162,4 @@ TEST_F(activation, fails_if_too_many_callers_wait_or_the_replica_stops_but_activ
 }
 
 }  // namespace
-}  // namespace muster::deployment::tests
+}  // namespace muster::grid::deployment::tests

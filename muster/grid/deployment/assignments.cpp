@@ -6,17 +6,17 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
 // How many unconfirmed `assignment` messages are remembered for one node. Beyond that, the oldest are forgotten.
 constexpr std::size_t unconfirmed_max = 1024;
 
-node_protocol::server_notice notice_about(const std::vector<descriptor::server_plan>& plans,
-                                          const shared_state& shared) {
+node::protocol::server_notice notice_about(const std::vector<catalog::descriptor::server_plan>& plans,
+                                           const shared_state& shared) {
   const auto& stored = shared.replica.catalog;
-  node_protocol::server_notice out;
-  const auto add_objects = [&](const std::vector<descriptor::object_entry>& objects) {
+  node::protocol::server_notice out;
+  const auto add_objects = [&](const std::vector<catalog::descriptor::object_entry>& objects) {
     for (const auto& entry : objects) {
       const auto* object = stored.find_object(catalog::view_of(entry.id));
       if (object != nullptr) out.objects.push_back(catalog::encoded_proxy::read(object->proxy()).value());
@@ -36,7 +36,7 @@ node_protocol::server_notice notice_about(const std::vector<descriptor::server_p
   return out;
 }
 
-result<void> check_may_run(const descriptor::server_entry& server, const node_sessions& sessions) {
+result<void> check_may_run(const catalog::descriptor::server_entry& server, const node_sessions& sessions) {
   if (!sessions.origin_of(server.node).certificate.may_run_programs) {
     return fail(errc::permission_denied,
                 "server '{}': the certificate of node '{}' does not allow it to run programs; deploy the server on "
@@ -214,7 +214,7 @@ name_set assignments::settle_kept_servers(const catalog::state& before) {
 
 void assignments::handle_owner_changed(const std::string& server) {
   const auto* deployed = shared_.replica.catalog.find_server(server);
-  if (deployed == nullptr || !descriptor::has_session_activation(deployed->entry)) return;
+  if (deployed == nullptr || !catalog::descriptor::has_session_activation(deployed->entry)) return;
   if (!is_subscribed(deployed->entry.node)) return;
   draft update;
   add_server(update, deployed->entry);
@@ -240,27 +240,30 @@ void assignments::send_withheld() {
 // Whether to delay sending a moved server to its new node, because it still runs on its old one. That is safe only if
 // the new node has reported its servers (`grid.nodes`), and this one is not among them (`grid.servers`). A node that
 // already had the server would drop it on receiving a complete list without it.
-bool assignments::must_withhold(const descriptor::server_entry& server) const {
+bool assignments::must_withhold(const catalog::descriptor::server_entry& server) const {
   const auto& grid = grid_.current();
   return grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr &&
          grid.leaving_servers.find(server.id) != nullptr;
 }
 
-void assignments::add_server(draft& update, const descriptor::server_entry& server,
-                             const descriptor::server_entry* old_entry, const update_style& style) {
+void assignments::add_server(draft& update, const catalog::descriptor::server_entry& server,
+                             const catalog::descriptor::server_entry* old_entry, const update_style& style) {
   if (old_entry == nullptr && must_withhold(server)) {
     withheld_[server.node][server.id].extend(update.expected.changes);
     return;
   }
   const auto& facts = sessions_.facts_of(server.node);
   const auto owner = grid_.current().owner_of(server.id);
-  auto plan = check_may_run(server, sessions_).and_then([&] { return descriptor::make_plan(server, facts, owner); });
+  auto plan =
+      check_may_run(server, sessions_).and_then([&] { return catalog::descriptor::make_plan(server, facts, owner); });
   if (!plan) {
     update.message.dropped.push_back(server.id);
     update.expected.failures.push_back(std::move(plan).error().message);
     return;
   }
-  if (old_entry != nullptr && !style.is_reviewed && descriptor::make_plan(*old_entry, facts, owner) == plan) return;
+  if (old_entry != nullptr && !style.is_reviewed && catalog::descriptor::make_plan(*old_entry, facts, owner) == plan) {
+    return;
+  }
   if (style.is_reviewed) {
     update.reviewed.push_back(server.id);
     update.is_live[server.id] = style.is_live;
@@ -273,7 +276,7 @@ void assignments::send(const std::string& node, draft update) {
   message.number = ++last_number_;
   message.log_position = shared_.replica.status.log_position;
   add_removals(node, message);
-  node_protocol::update_notice notice{.reviewed = std::move(update.reviewed)};
+  node::protocol::update_notice notice{.reviewed = std::move(update.reviewed)};
   for (const auto& [server, is_live] : update.is_live) {
     if (is_live) notice.live.push_back(server);
   }
@@ -296,11 +299,11 @@ bool assignments::is_pending(const std::string& node, std::uint64_t serial) cons
           std::ranges::any_of(withheld->second, [&](const auto& entry) { return entry.second.contains(serial); }));
 }
 
-void assignments::add_removals(const std::string& node, node_protocol::assignment& message) {
+void assignments::add_removals(const std::string& node, node::protocol::assignment& message) {
   const auto pending = removals_.find(node);
   if (pending == removals_.end()) return;
   const bool drops_servers = message.is_complete || !message.dropped.empty();
-  node_protocol::removal_notice notice;
+  node::protocol::removal_notice notice;
   for (auto& removal : pending->second) {
     if (removal.is_held) {
       if (drops_servers && removal.content.service.empty()) notice.servers.push_back(removal.content.server);
@@ -313,7 +316,7 @@ void assignments::add_removals(const std::string& node, node_protocol::assignmen
 }
 
 std::optional<confirmation> assignments::handle_applied(const std::string& node,
-                                                        const node_protocol::applied& applied) {
+                                                        const node::protocol::applied& applied) {
   const auto subscriber = subscribers_.find(node);
   if (subscriber == subscribers_.end()) return std::nullopt;
   auto& in_flight = subscriber->second;
@@ -332,4 +335,4 @@ std::optional<confirmation> assignments::handle_applied(const std::string& node,
   return confirmed;
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -13,7 +13,7 @@
 #include "muster/grid/deployment/server_changes.hpp"
 #include "muster/grid/deployment/update_style.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// A range of consecutive catalog changes. The default range is empty.
 struct serial_range {
@@ -80,7 +80,7 @@ class assignments {
   void handle_owner_changed(const std::string& server);
   /// Handles a node's confirmation of an assignment. Returns nullopt if no assignment was waiting for it.
   [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,
-                                                           const node_protocol::applied& applied);
+                                                           const node::protocol::applied& applied);
   /// Sends each moved server to its new node, once the server has stopped on its former node.
   void send_withheld();
 
@@ -98,7 +98,7 @@ class assignments {
   using live_flags = by_name<bool>;
 
   struct draft {
-    node_protocol::assignment message{};
+    node::protocol::assignment message{};
     /// What `handle_applied` returns when the node confirms the message. It has the errors of the servers for which no
     /// plan could be made.
     confirmation expected{};
@@ -113,24 +113,24 @@ class assignments {
   };
 
   struct pending_removal {
-    node_protocol::removal content;
+    node::protocol::removal content;
     std::uint64_t serial{0};  ///< the serial of the change that removed the server or service
     bool is_held{true};
     std::uint64_t assignment_number{0};  ///< the number of the message that carried this removal; 0 until it is sent
   };
 
-  [[nodiscard]] bool must_withhold(const descriptor::server_entry& server) const;
+  [[nodiscard]] bool must_withhold(const catalog::descriptor::server_entry& server) const;
   /// Adds the server to the message being built. Skips a moved server that must first stop on its old node (see
   /// `must_withhold`). Also skips a server whose plan is the same as for `old_entry`, unless `style` asks the node to
   /// check unchanged servers too.
-  void add_server(draft& update, const descriptor::server_entry& server,
-                  const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
+  void add_server(draft& update, const catalog::descriptor::server_entry& server,
+                  const catalog::descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);
   void remember_missed(const std::string& node, const live_flags& is_live);
   /// Adds the data deletions that the node may now perform to the message. If the message drops servers (takes them off
   /// the node), also sends a `removal_notice` that lists the servers whose deletion is still undecided. Without the
   /// notice, the node would warn that it keeps their data.
-  void add_removals(const std::string& node, node_protocol::assignment& message);
+  void add_removals(const std::string& node, node::protocol::assignment& message);
 
   shared_state& shared_;
   node_sessions& sessions_;
@@ -148,4 +148,4 @@ class assignments {
   std::uint64_t last_number_{0};
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

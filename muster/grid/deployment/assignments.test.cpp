@@ -1,6 +1,6 @@
 #include "muster/grid/deployment/tracker_fixture.test.hpp"
 
-namespace muster::deployment::tests {
+namespace muster::grid::deployment::tests {
 namespace {
 
 IceGrid::ApplicationDescriptor application_with_icebox(const names& services) {
@@ -258,4 +258,4 @@ TEST_F(rollout, deletes_a_removed_servers_data_even_if_another_node_of_the_updat
 }
 
 }  // namespace
-}  // namespace muster::deployment::tests
+}  // namespace muster::grid::deployment::tests

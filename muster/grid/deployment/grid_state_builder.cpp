@@ -7,11 +7,11 @@
 #include "muster/grid/catalog/descriptor/values.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
 using locator::node_presence;
-using node_protocol::server_state;
+using node::protocol::server_state;
 
 template <typename Record, typename... Args>
 catalog::ref<Record> make_record(Args&&... args) {
@@ -19,7 +19,7 @@ catalog::ref<Record> make_record(Args&&... args) {
 }
 
 // Replaces averages that are not finite with -1 (unknown). Nodes are sorted by load, and NaN would break the order.
-node_protocol::load_averages sanitize_load(node_protocol::load_averages load) {
+node::protocol::load_averages sanitize_load(node::protocol::load_averages load) {
   std::ranges::replace_if(load, [](float average) { return !std::isfinite(average); }, -1.0F);
   return load;
 }
@@ -29,12 +29,12 @@ duration clamp_timeout(duration timeout) {
   return std::clamp<duration>(timeout, duration::zero(), std::chrono::years{1});
 }
 
-float load_factor_of(std::string_view text, const descriptor::node_facts& facts) {
-  const float factor = descriptor::parse_load_factor(text).value_or(-1.0F);
+float load_factor_of(std::string_view text, const catalog::descriptor::node_facts& facts) {
+  const float factor = catalog::descriptor::parse_load_factor(text).value_or(-1.0F);
   return factor >= 0 ? factor : 1.0F / static_cast<float>(std::max(facts.processors, 1));
 }
 
-bool belongs_to(const node_protocol::active_adapter& adapter, std::string_view server, const catalog::state& stored) {
+bool belongs_to(const node::protocol::active_adapter& adapter, std::string_view server, const catalog::state& stored) {
   const auto* deployed = stored.find_deployed_adapter(adapter.id);
   return deployed != nullptr && deployed->entry.server == server;
 }
@@ -58,14 +58,15 @@ void grid_state_builder::expect(const std::string& node) {
 }
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
-  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load)});
+  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load),
+                                             node.hello.newest_version >= node::protocol::version_with_log_notice});
   // Start waiting for the node's report, unless the node has recently connected without sending one. A node that
   // rejects this replica keeps reconnecting, and restarting the wait each time would hide that the node is missing.
   const auto [call, is_first] = unreported_.insert_or_assign(node.name(), shared_.now + shared_.settings.note_lifetime);
   if (is_first) expect(node.name());
 }
 
-result<void> grid_state_builder::handle_report(const std::string& node, node_protocol::report report) {
+result<void> grid_state_builder::handle_report(const std::string& node, node::protocol::report report) {
   auto& reporter = nodes_.at(node);
   for (auto& status : report.servers) {
     if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous, shared_.replica.catalog);
@@ -91,12 +92,12 @@ result<void> grid_state_builder::handle_report(const std::string& node, node_pro
   return {};
 }
 
-void grid_state_builder::handle_load(const std::string& node, const node_protocol::load_averages& load) {
+void grid_state_builder::handle_load(const std::string& node, const node::protocol::load_averages& load) {
   const auto new_load = sanitize_load(load);
   if (std::exchange(nodes_.at(node).load, new_load) != new_load) update_node(node);
 }
 
-void grid_state_builder::handle_usage(const std::string& node, node_protocol::usage_report usage) {
+void grid_state_builder::handle_usage(const std::string& node, node::protocol::usage_report usage) {
   if (usage.servers.size() > shared_.settings.servers_max) return;
   has_changed_ = true;
   current_.usage.put(node, std::move(usage));
@@ -124,16 +125,16 @@ void grid_state_builder::handle_ended(const std::string& node) {
   update_node(node);
 }
 
-void grid_state_builder::handle_complaint(const std::string& node, const std::string& text) {
-  set_note(current_.complaints, complaint_ends_, node, text);
+void grid_state_builder::handle_problem_report(const std::string& node, const std::string& text) {
+  set_note(current_.problem_reports, problem_report_ends_, node, text);
 }
 
-void grid_state_builder::handle_missing_changes(const std::string& node, node_protocol::missing_changes missing) {
-  missing.changed_servers.resize(std::min(missing.changed_servers.size(), node_protocol::missing_changes::names_max));
+void grid_state_builder::handle_missing_changes(const std::string& node, node::protocol::missing_changes missing) {
+  missing.changed_servers.resize(std::min(missing.changed_servers.size(), node::protocol::missing_changes::names_max));
   auto& kept = missing.kept_servers;
   while (kept.size() > shared_.settings.servers_max) kept.erase(kept.begin());
   has_changed_ = true;
-  current_.missing_changes.put(node, std::make_shared<const node_protocol::missing_changes>(std::move(missing)));
+  current_.missing_changes.put(node, std::make_shared<const node::protocol::missing_changes>(std::move(missing)));
 }
 
 void grid_state_builder::handle_revocations(const std::string& node, trust::revocations stored) {
@@ -144,15 +145,15 @@ void grid_state_builder::handle_revocations(const std::string& node, trust::revo
                                             : std::make_shared<const trust::revocations>(std::move(stored)));
 }
 
-void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
-  set_note(current_.rivals, rivalry_ends_, node, text);
+void grid_state_builder::handle_name_conflict(const std::string& node, const std::string& text) {
+  set_note(current_.name_conflicts, name_conflict_ends_, node, text);
 }
 
 void grid_state_builder::handle_refusal(const std::string& node, const std::string& text) {
   set_note(current_.refusals, refusal_ends_, node, text);
 }
 
-void grid_state_builder::handle_unreached(const std::string& node, node_protocol::unreached_replicas unreached) {
+void grid_state_builder::handle_unreached(const std::string& node, node::protocol::unreached_replicas unreached) {
   constexpr std::size_t replicas_max = 1024;
   has_changed_ = true;
   current_.unreached.erase(node);
@@ -161,12 +162,19 @@ void grid_state_builder::handle_unreached(const std::string& node, node_protocol
   }
 }
 
+void grid_state_builder::handle_log_changed(const std::string& node, const std::string& server) {
+  const auto* reported = current_.servers.find(server);
+  if (reported != nullptr && reported->node == node) current_.log_marks.put(server, advance_log_index());
+}
+
 void grid_state_builder::handle_applications_changed(const catalog::state& before) {
-  has_changed_ = true;
+  advance_log_index();
   // An application's adapters get new records together with its servers, so it is enough to compare the servers.
   std::vector<std::pair<const connected_node*, const reported_server*>> affected;
-  const auto add_report_of = [&](const catalog::deployed_server* deployed) {
-    const auto node = deployed != nullptr ? nodes_.find(deployed->entry.node) : nodes_.end();
+  const auto note_change = [&](const catalog::deployed_server* deployed, int difference) {
+    if (deployed == nullptr) return;
+    add_to_tally(deployed->entry.node, {.deployed = difference});
+    const auto node = nodes_.find(deployed->entry.node);
     const auto* server = node != nodes_.end() ? node->second.servers.find(deployed->id()) : nullptr;
     if (server != nullptr && (affected.empty() || affected.back().second != server)) {
       affected.emplace_back(&node->second, server);
@@ -174,8 +182,8 @@ void grid_state_builder::handle_applications_changed(const catalog::state& befor
   };
   observation::for_each_difference(before.servers(), shared_.replica.catalog.servers(),
                                    [&](const auto* old_server, const auto* new_server) {
-                                     add_report_of(old_server);
-                                     add_report_of(new_server);
+                                     note_change(old_server, -1);
+                                     note_change(new_server, +1);
                                    });
   // Remove all of them first, because an adapter may have moved from one to another.
   for (const auto& [node, server] : affected) remove_server(*server, before);
@@ -184,7 +192,8 @@ void grid_state_builder::handle_applications_changed(const catalog::state& befor
   for (const auto& [id, until] : std::exchange(avoided_, {})) refresh_server(id);
 }
 
-void grid_state_builder::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner) {
+void grid_state_builder::handle_owner_changed(const std::string& server,
+                                              const catalog::descriptor::server_owner& owner) {
   has_changed_ = true;
   if (owner.allocation == 0) {
     current_.owned_servers.erase(server);
@@ -202,8 +211,8 @@ void grid_state_builder::tick() {
   for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
   take_expired(unreported_, shared_.now);
   for (const auto& server : take_expired(avoided_, shared_.now)) refresh_server(server);
-  for (const auto& node : take_expired(complaint_ends_, shared_.now)) handle_complaint(node, /*text=*/{});
-  for (const auto& node : take_expired(rivalry_ends_, shared_.now)) handle_rival(node, /*text=*/{});
+  for (const auto& node : take_expired(problem_report_ends_, shared_.now)) handle_problem_report(node, /*text=*/{});
+  for (const auto& node : take_expired(name_conflict_ends_, shared_.now)) handle_name_conflict(node, /*text=*/{});
   for (const auto& node : take_expired(refusal_ends_, shared_.now)) handle_refusal(node, /*text=*/{});
 }
 
@@ -243,7 +252,7 @@ void grid_state_builder::update_node(const std::string& name) {
   current_.nodes.erase(name);
   if (awaited_.contains(name)) {
     node_activities.set(
-        make_record<locator::node_activity>(name, node_presence::awaited, node_protocol::load_averages{}));
+        make_record<locator::node_activity>(name, node_presence::awaited, node::protocol::load_averages{}));
   } else {
     node_activities.erase(name);
   }
@@ -254,12 +263,16 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   const auto& status = server.status;
   const auto* deployed = shared_.replica.catalog.find_server(status.id);
   if (deployed == nullptr || deployed->entry.node != node.facts.name) {
-    const bool may_be_running = status.state != server_state::inactive;
-    if (may_be_running && !node.is_silent) current_.leaving_servers.set(&server);
-    return;
+    if (status.state == server_state::inactive || node.is_silent) return;
+    if (const auto* replaced = current_.leaving_servers.find(status.id)) count_if_running(*replaced, -1);
+    current_.leaving_servers.set(&server);
+    return count_if_running(server, +1);
   }
+  count_if_running(server, +1);
   if (status.state == server_state::active) avoided_.erase(status.id);
   current_.servers.set(&server);
+  const auto mark = advance_log_index();
+  current_.log_marks.put(status.id, node.announces_logs ? mark : 0);
   current_.activity.servers.set(make_record<locator::server_activity>(
       status.id, status.is_enabled, startability_of(status), load_factor_of(deployed->entry.load_factor, node.facts)));
   if (!status.is_enabled) {
@@ -282,9 +295,15 @@ void grid_state_builder::remove_server(const reported_server& server, const cata
   has_changed_ = true;
   const auto& status = server.status;
   // Two nodes may report the same server id. Comparing pointers ensures that the other node's entry is not erased.
-  if (current_.leaving_servers.find(status.id) == &server) current_.leaving_servers.erase(status.id);
+  if (current_.leaving_servers.find(status.id) == &server) {
+    count_if_running(server, -1);
+    current_.leaving_servers.erase(status.id);
+  }
   if (current_.servers.find(status.id) != &server) return;
+  count_if_running(server, -1);
   current_.servers.erase(status.id);
+  current_.log_marks.erase(status.id);
+  advance_log_index();
   current_.activity.servers.erase(status.id);
   if (!status.is_enabled) --current_.activity.disabled_servers;
   for (const auto& adapter : status.adapters) {
@@ -294,6 +313,24 @@ void grid_state_builder::remove_server(const reported_server& server, const cata
   }
 }
 
+// The index follows the clock, so that another replica, or this one after a restart, does not repeat a value.
+std::int64_t grid_state_builder::advance_log_index() {
+  has_changed_ = true;
+  current_.log_index = std::max<std::int64_t>(current_.log_index + 1, (shared_.now - instant{}).count());
+  return current_.log_index;
+}
+
+void grid_state_builder::add_to_tally(std::string_view node, server_tally difference) {
+  const auto before = current_.tally_of(node);
+  const server_tally after{before.deployed + difference.deployed, before.running + difference.running};
+  current_.tallies.put(node, after);
+  if (after.deployed == 0 && after.running == 0) current_.tallies.erase(node);
+}
+
+void grid_state_builder::count_if_running(const reported_server& server, int difference) {
+  if (server.status.state != server_state::inactive) add_to_tally(server.node, {.running = difference});
+}
+
 void grid_state_builder::refresh_server(std::string_view id) {
   const auto* server = current_.servers.find(id);
   if (server == nullptr) return;
@@ -301,7 +338,7 @@ void grid_state_builder::refresh_server(std::string_view id) {
   add_server(nodes_.at(shared_.replica.catalog.find_server(id)->entry.node), *server);
 }
 
-locator::startability grid_state_builder::startability_of(const node_protocol::server_status& status) const {
+locator::startability grid_state_builder::startability_of(const node::protocol::server_status& status) const {
   using locator::startability;
   if (!status.is_enabled || !status.starts_on_demand) return startability::none;
   const bool is_starting = status.state == server_state::activating;
@@ -327,4 +364,4 @@ duration grid_state_builder::longest_deactivation(std::string_view node) const {
   return longest;
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

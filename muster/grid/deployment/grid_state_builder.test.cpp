@@ -1,6 +1,6 @@
 #include "muster/grid/deployment/tracker_fixture.test.hpp"
 
-namespace muster::deployment::tests {
+namespace muster::grid::deployment::tests {
 namespace {
 
 using reported_state = tracker_fixture;
@@ -80,5 +80,44 @@ TEST_F(reported_state, loses_the_adapter_of_a_server_that_has_moved_to_another_n
   EXPECT_NE(last_grid_state.leaving_servers.find("a"), nullptr);
 }
 
+TEST_F(reported_state, counts_the_servers_of_each_node_as_they_move_and_stop) {
+  const auto tally_of = [&](const char* node) {
+    return std::pair{last_grid_state.tally_of(node).deployed, last_grid_state.tally_of(node).running};
+  };
+  deploy(application_with({{"a"}, {"b"}}));
+  const auto n = connect("n", {active("a"), inactive("b"), active("stray")});
+  EXPECT_EQ(tally_of("n"), std::pair(2, 2));
+  const auto m = connect("m", {active("stray")});
+  deploy(application_with({{.adapter = "a", .node = "m"}, {"b"}}));
+  EXPECT_EQ(tally_of("n"), std::pair(1, 1));
+  EXPECT_EQ(tally_of("m"), std::pair(1, 1));
+  send_from(n, wire::report{{inactive("a")}});
+  EXPECT_EQ(tally_of("n"), std::pair(1, 0));
+  disconnect(n);
+  disconnect(m);
+  deploy(application_with({}));
+  EXPECT_TRUE(last_grid_state.tallies.empty());
+}
+
+TEST_F(reported_state, changes_only_the_log_mark_of_the_server_that_its_own_node_names) {
+  deploy(application_with({{"a"}, {"b"}}));
+  const auto node = connect("n", {active("a"), active("b")});
+  const auto before = last_grid_state;
+  send_from(connect("m"), wire::log_notice{"a"});
+  pass(5s);
+  EXPECT_EQ(last_grid_state.log_index, before.log_index);
+  send_from(node, wire::log_notice{"a"});
+  EXPECT_NE(last_grid_state.log_index, before.log_index);
+  EXPECT_NE(*last_grid_state.log_marks.get("a"), *before.log_marks.get("a"));
+  EXPECT_EQ(*last_grid_state.log_marks.get("b"), *before.log_marks.get("b"));
+}
+
+TEST_F(reported_state, has_no_log_mark_for_a_node_that_sends_no_notices) {
+  deploy(application_with({{"a"}}));
+  send_from(++last_link, wire::hello{.newest_version = 9, .facts = {.name = "n"}});
+  send_from(last_link, wire::report{{active("a")}});
+  EXPECT_EQ(*last_grid_state.log_marks.get("a"), 0);
+}
+
 }  // namespace
-}  // namespace muster::deployment::tests
+}  // namespace muster::grid::deployment::tests

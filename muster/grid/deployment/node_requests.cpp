@@ -2,7 +2,7 @@
 
 #include <iterator>
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
 using locator::node_presence;
@@ -12,26 +12,26 @@ using locator::node_presence;
 constexpr duration default_server_timeout = std::chrono::seconds{60};
 
 // The id of the server that the command starts or stops. Null for other commands.
-const std::string* server_to_wait_for(const node_protocol::command& command) {
-  if (const auto* activate = std::get_if<node_protocol::activate_adapter>(&command)) return &activate->server;
-  if (const auto* start = std::get_if<node_protocol::start_server>(&command)) return &start->server;
-  if (const auto* stop = std::get_if<node_protocol::stop_server>(&command)) return &stop->server;
+const std::string* server_to_wait_for(const node::protocol::command& command) {
+  if (const auto* activate = std::get_if<node::protocol::activate_adapter>(&command)) return &activate->server;
+  if (const auto* start = std::get_if<node::protocol::start_server>(&command)) return &start->server;
+  if (const auto* stop = std::get_if<node::protocol::stop_server>(&command)) return &stop->server;
   return nullptr;
 }
 
 // Whether the command registers a running server's adapter or process. After a pause of this replica or of the network,
 // a server may register before its node has reconnected. A refusal would make the server exit. So a registration waits
 // up to `silence_timeout` for the node, even if the node has no session.
-bool is_registration(const node_protocol::command& command) {
-  if (const auto* adapter = std::get_if<node_protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
-  return std::holds_alternative<node_protocol::register_process>(command);
+bool is_registration(const node::protocol::command& command) {
+  if (const auto* adapter = std::get_if<node::protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
+  return std::holds_alternative<node::protocol::register_process>(command);
 }
 
 // Whether the command is part of a rolling update. The node decides how long such a command takes, and it is safe to
 // retry.
-bool is_step_of_update(const node_protocol::command& command) {
-  return std::holds_alternative<node_protocol::withdraw_server>(command) ||
-         std::holds_alternative<node_protocol::await_server_ready>(command);
+bool is_step_of_update(const node::protocol::command& command) {
+  return std::holds_alternative<node::protocol::withdraw_server>(command) ||
+         std::holds_alternative<node::protocol::await_server_ready>(command);
 }
 
 error error_for_sent_request(const std::string& node, std::optional<node_presence> presence) {
@@ -53,7 +53,7 @@ error error_for_unsent_request(const std::string& node, std::optional<node_prese
 
 }  // namespace
 
-void node_requests::start(requester owner, const std::string& node, node_protocol::command command) {
+void node_requests::start(requester owner, const std::string& node, node::protocol::command command) {
   const auto& settings = shared_.settings;
   if (const auto found = pending_.find(node);
       found != pending_.end() && found->second.size() >= settings.requests_max) {
@@ -70,7 +70,7 @@ void node_requests::start(requester owner, const std::string& node, node_protoco
   if (advance(node, entry)) pending_[node].emplace(last_id_, std::move(entry));
 }
 
-void node_requests::handle_reply(const std::string& node, const node_protocol::reply& reply) {
+void node_requests::handle_reply(const std::string& node, const node::protocol::reply& reply) {
   const auto requests = pending_.find(node);
   if (requests == pending_.end()) return;
   const auto found = requests->second.find(reply.request);
@@ -110,8 +110,8 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   // A node forgets its requests when it is reloaded, so resend those that are safe to retry.
   if (const auto& command = entry.request.content; entry.is_sent && presence == node_presence::awaited) {
     entry.is_sent = !is_registration(command) && !is_step_of_update(command) &&
-                    !std::holds_alternative<node_protocol::check_start>(command) &&
-                    !std::holds_alternative<node_protocol::activate_adapter>(command);
+                    !std::holds_alternative<node::protocol::check_start>(command) &&
+                    !std::holds_alternative<node::protocol::activate_adapter>(command);
   }
   if (is_responsive && !entry.is_sent) {
     entry.is_sent = true;
@@ -130,12 +130,12 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
 
 // The timeout for starting or stopping a server includes both the server's activation and deactivation timeouts,
 // because a start may have to wait for a stop, and a stop for a start.
-duration node_requests::timeout_for(const node_protocol::command& command) const {
+duration node_requests::timeout_for(const node::protocol::command& command) const {
   const auto base_timeout = shared_.settings.request_timeout;
   if (is_step_of_update(command)) return base_timeout + std::chrono::hours{24};
-  if (const auto* inspect = std::get_if<node_protocol::inspect>(&command);
-      inspect != nullptr && std::holds_alternative<node_protocol::facet_call>(inspect->content)) {
-    return base_timeout + node_protocol::facet_call_timeout;
+  if (const auto* inspect = std::get_if<node::protocol::inspect>(&command);
+      inspect != nullptr && std::holds_alternative<node::protocol::facet_call>(inspect->content)) {
+    return base_timeout + node::protocol::facet_call_timeout;
   }
   const auto* id = server_to_wait_for(command);
   if (id == nullptr) return base_timeout;
@@ -148,4 +148,4 @@ void node_requests::finish(requester owner, failure_origin origin, error cause) 
   finished_.emplace_back(std::move(owner), std::unexpected{request_failure{origin, std::move(cause)}});
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -10,7 +10,7 @@
 #include "muster/grid/deployment/grid_state_builder.hpp"
 #include "muster/grid/deployment/node_sessions.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// The party that waits for the outcome of a request: a caller of `node_tracker`, identified by its ticket, or the
 /// activation of an adapter, identified by the adapter's id.
@@ -26,8 +26,8 @@ class node_requests {
   node_requests(shared_state& shared, node_sessions& sessions, const grid_state_builder& grid)
       : shared_{shared}, sessions_{sessions}, grid_{grid} {}
 
-  void start(requester owner, const std::string& node, node_protocol::command command);
-  void handle_reply(const std::string& node, const node_protocol::reply& reply);
+  void start(requester owner, const std::string& node, node::protocol::command command);
+  void handle_reply(const std::string& node, const node::protocol::reply& reply);
   /// Call it when the node's `locator::node_presence` has changed. Sends or fails the node's requests.
   void handle_presence_changed(const std::string& node);
   void tick();
@@ -40,7 +40,7 @@ class node_requests {
  private:
   struct pending_request {
     requester owner;
-    node_protocol::request request;
+    node::protocol::request request;
     instant deadline{};
     bool is_sent{false};
   };
@@ -50,7 +50,7 @@ class node_requests {
   /// whether the request is still pending.
   [[nodiscard]] bool advance(const std::string& node, pending_request& entry);
   void advance_all(const std::string& node, queue& requests);
-  [[nodiscard]] duration timeout_for(const node_protocol::command& command) const;
+  [[nodiscard]] duration timeout_for(const node::protocol::command& command) const;
   void finish(requester owner, failure_origin origin, error cause);
 
   shared_state& shared_;
@@ -61,4 +61,4 @@ class node_requests {
   std::uint64_t last_id_{0};
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

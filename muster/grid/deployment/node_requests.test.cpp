@@ -1,6 +1,6 @@
 #include "muster/grid/deployment/tracker_fixture.test.hpp"
 
-namespace muster::deployment::tests {
+namespace muster::grid::deployment::tests {
 namespace {
 
 class node_request : public tracker_fixture {
@@ -113,4 +113,4 @@ TEST_F(node_request, fails_with_origin_replica_when_the_replica_has_too_many_req
 }
 
 }  // namespace
-}  // namespace muster::deployment::tests
+}  // namespace muster::grid::deployment::tests

@@ -7,21 +7,21 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/base/release.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
 constexpr std::size_t facts_bytes_max = 16'384;
 
-std::size_t bytes_of(const descriptor::node_facts& facts) {
+std::size_t bytes_of(const catalog::descriptor::node_facts& facts) {
   return facts.name.size() + facts.os.size() + facts.hostname.size() + facts.release.size() + facts.version.size() +
          facts.machine.size() + facts.data_directory.size();
 }
 
-bool asks_for_pong(const node_protocol::to_node& message) {
-  if (const auto* request = std::get_if<node_protocol::request>(&message)) {
-    return std::holds_alternative<node_protocol::ping_node>(request->content);
+bool asks_for_pong(const node::protocol::to_node& message) {
+  if (const auto* request = std::get_if<node::protocol::request>(&message)) {
+    return std::holds_alternative<node::protocol::ping_node>(request->content);
   }
-  return std::holds_alternative<node_protocol::ping>(message);
+  return std::holds_alternative<node::protocol::ping>(message);
 }
 
 }  // namespace
@@ -51,25 +51,25 @@ void node_sessions::handle_hello(connecting_node node) {
     shared_.effects.links_to_close.push_back(existing->second.node.link);
     end_session(name, "the node has reconnected, so its old session is closed");
     open_session(std::move(node));
-    if (const auto pending_challenge = challenges_.find(name); pending_challenge != challenges_.end()) {
-      send(name, node_protocol::ping{shared_.replica.status.log_position});
-      pending_challenge->second.pongs_needed = 1;  // the ping above is the first of the new session
-      pending_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
+    if (const auto conflict = name_conflicts_.find(name); conflict != name_conflicts_.end()) {
+      send(name, node::protocol::ping{shared_.replica.status.log_position});
+      conflict->second.pongs_needed = 1;  // the ping above is the first of the new session
+      conflict->second.deadline = shared_.now + shared_.settings.name_conflict_timeout;
     }
-  } else if (challenges_.contains(name)) {
+  } else if (name_conflicts_.contains(name)) {
     refuse(node, {errc::unavailable,
                   fmt::format(
                       "another process is also trying to connect as node '{}'; check that no two nodes have this name",
                       name)});
   } else {
-    send(name, node_protocol::ping{shared_.replica.status.log_position});
+    send(name, node::protocol::ping{shared_.replica.status.log_position});
     node_names_.emplace(node.link, name);
-    challenges_.emplace(name, challenge{std::move(node), existing->second.pongs_requested,
-                                        shared_.now + shared_.settings.challenge_timeout});
+    name_conflicts_.emplace(name, name_conflict{std::move(node), existing->second.pongs_requested,
+                                                shared_.now + shared_.settings.name_conflict_timeout});
   }
 }
 
-result<void> node_sessions::check_hello(const node_protocol::hello& hello) const {
+result<void> node_sessions::check_hello(const node::protocol::hello& hello) const {
   const auto& replica = shared_.settings.replica_name;
   if (hello.facts.name.empty() || bytes_of(hello.facts) > facts_bytes_max) {
     return fail(errc::invalid_argument,
@@ -77,14 +77,14 @@ result<void> node_sessions::check_hello(const node_protocol::hello& hello) const
                 "check IceGrid.Node.Name",
                 facts_bytes_max);
   }
-  if (hello.newest_version < node_protocol::version_oldest) {
-    return fail(old_peer_refusal(hello.facts.name, node_protocol::releases_before_oldest_version));
+  if (hello.newest_version < node::protocol::version_oldest) {
+    return fail(old_peer_refusal(hello.facts.name, node::protocol::releases_before_oldest_version));
   }
-  if (hello.oldest_version > node_protocol::version_newest) {
+  if (hello.oldest_version > node::protocol::version_newest) {
     return fail(
         errc::incompatible,
         "node '{}' needs version {} of the protocol, and replica '{}' speaks only up to {}; upgrade the replica",
-        hello.facts.name, hello.oldest_version, replica, node_protocol::version_newest);
+        hello.facts.name, hello.oldest_version, replica, node::protocol::version_newest);
   }
   if (!shared_.replica.is_serving) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
   if (sessions_.size() >= shared_.settings.nodes_max && !sessions_.contains(hello.facts.name)) {
@@ -100,9 +100,9 @@ void node_sessions::open_session(connecting_node node) {
   const auto name = node.name();
   if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
   node_names_[node.link] = name;
-  const auto version = std::min(node.hello.newest_version, node_protocol::version_newest);
-  shared_.send(node.link, node_protocol::welcome{version, shared_.settings.replica_name,
-                                                 shared_.settings.session_timeout, shared_.replica.status});
+  const auto version = std::min(node.hello.newest_version, node::protocol::version_newest);
+  shared_.send(node.link, node::protocol::welcome{version, shared_.settings.replica_name,
+                                                  shared_.settings.session_timeout, shared_.replica.status});
   send_revocations(node);
   send_members(node);
   if (shared_.settings.logs_nodes) {
@@ -128,14 +128,14 @@ void node_sessions::refuse(const connecting_node& node, error reason) {
   send_refusal(node.link, std::move(reason));
 }
 
-void node_sessions::send_refusal(node_protocol::link_id link, error reason) {
-  shared_.send(link, node_protocol::refusal{std::move(reason)});
+void node_sessions::send_refusal(node::protocol::link_id link, error reason) {
+  shared_.send(link, node::protocol::refusal{std::move(reason)});
   shared_.effects.links_to_close.push_back(link);
 }
 
 // --- Liveness ---
 
-std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id link) {
+std::optional<std::string> node_sessions::handle_traffic(node::protocol::link_id link) {
   const auto found = node_names_.find(link);
   auto* peer = found == node_names_.end() ? nullptr : &sessions_.at(found->second);
   if (peer == nullptr || peer->node.link != link) {
@@ -154,25 +154,26 @@ std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id 
 void node_sessions::handle_pong(const std::string& node) {
   auto& peer = sessions_.at(node);
   ++peer.pongs_received;
-  const auto pending_challenge = challenges_.find(node);
-  if (pending_challenge == challenges_.end() || peer.pongs_received < pending_challenge->second.pongs_needed) return;
-  refuse(pending_challenge->second.rival,
+  const auto conflict = name_conflicts_.find(node);
+  if (conflict == name_conflicts_.end() || peer.pongs_received < conflict->second.pongs_needed) return;
+  refuse(conflict->second.duplicate,
          {errc::already_exists,
           fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
                       node, peer.node.origin.address, peer.node.hello.facts.hostname)});
-  const auto& rival = pending_challenge->second.rival;
-  observer_.on_rival_refused(
-      node, fmt::format("node '{}' runs on host '{}', so a second node with the same name on host '{}' ({}) was "
-                        "refused; give the second node another name",
-                        node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.origin.address));
-  node_names_.erase(rival.link);
-  challenges_.erase(pending_challenge);
+  const auto& duplicate = conflict->second.duplicate;
+  observer_.on_duplicate_refused(
+      node,
+      fmt::format("node '{}' runs on host '{}', so a second node with the same name on host '{}' ({}) was "
+                  "refused; give the second node another name",
+                  node, peer.node.hello.facts.hostname, duplicate.hello.facts.hostname, duplicate.origin.address));
+  node_names_.erase(duplicate.link);
+  name_conflicts_.erase(conflict);
 }
 
 void node_sessions::tick() {
-  std::vector<node_protocol::link_id> timed_out;
-  for (const auto& [name, pending_challenge] : challenges_) {
-    if (shared_.now >= pending_challenge.deadline) timed_out.push_back(sessions_.at(name).node.link);
+  std::vector<node::protocol::link_id> timed_out;
+  for (const auto& [name, conflict] : name_conflicts_) {
+    if (shared_.now >= conflict.deadline) timed_out.push_back(sessions_.at(name).node.link);
   }
   for (const auto link : timed_out) {
     close_link(link, "the node does not answer, and a new process with the same name replaces it");
@@ -185,7 +186,7 @@ void node_sessions::tick() {
 void node_sessions::ping_all() {
   next_ping_ = shared_.now + ping_interval();
   const auto timeout = shared_.settings.session_timeout;
-  std::vector<node_protocol::link_id> expired;
+  std::vector<node::protocol::link_id> expired;
   for (auto& [name, peer] : sessions_) {
     if (timeout != duration::zero() && peer.missed_pings != 0 && shared_.now - peer.last_heard >= timeout) {
       expired.push_back(peer.node.link);
@@ -200,7 +201,7 @@ void node_sessions::ping_all() {
       observer_.on_silence_changed(name, /*is_silent=*/true);
     }
     ++peer.missed_pings;
-    send(name, node_protocol::ping{shared_.replica.status.log_position});
+    send(name, node::protocol::ping{shared_.replica.status.log_position});
   }
   for (const auto link : expired) {
     close_link(
@@ -218,13 +219,13 @@ duration node_sessions::ping_interval() const noexcept {
 
 instant node_sessions::next_deadline() const noexcept {
   auto next = sessions_.empty() ? instant_never : next_ping_;
-  for (const auto& [name, pending_challenge] : challenges_) next = std::min(next, pending_challenge.deadline);
+  for (const auto& [name, conflict] : name_conflicts_) next = std::min(next, conflict.deadline);
   return next;
 }
 
 // --- Sending ---
 
-void node_sessions::send(const std::string& node, node_protocol::to_node message) {
+void node_sessions::send(const std::string& node, node::protocol::to_node message) {
   auto& peer = sessions_.at(node);
   if (asks_for_pong(message)) ++peer.pongs_requested;
   shared_.send(peer.node.link, std::move(message));
@@ -240,7 +241,7 @@ void node_sessions::broadcast_members() {
 
 void node_sessions::send_members(const connecting_node& node) {
   if (shared_.replica.members.empty()) return;
-  shared_.send(node.link, node_protocol::member_list{shared_.replica.members});
+  shared_.send(node.link, node::protocol::member_list{shared_.replica.members});
 }
 
 void node_sessions::broadcast_revocations() {
@@ -249,20 +250,20 @@ void node_sessions::broadcast_revocations() {
 
 void node_sessions::send_revocations(const connecting_node& node) {
   if (!shared_.revoked) return;
-  shared_.send(node.link, node_protocol::revocation_list{*shared_.revoked});
+  shared_.send(node.link, node::protocol::revocation_list{*shared_.revoked});
 }
 
-const descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {
+const catalog::descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {
   return sessions_.at(node).node.hello.facts;
 }
 
 // --- Ending sessions ---
 
-void node_sessions::handle_closed(node_protocol::link_id link) {
+void node_sessions::handle_closed(node::protocol::link_id link) {
   forget_link(link, "the node's connection has closed");
 }
 
-void node_sessions::close_link(node_protocol::link_id link, std::string_view reason) {
+void node_sessions::close_link(node::protocol::link_id link, std::string_view reason) {
   shared_.effects.links_to_close.push_back(link);
   forget_link(link, reason);
 }
@@ -274,18 +275,18 @@ void node_sessions::expel(const std::string& node, const error& reason) {
 }
 
 void node_sessions::close_all(std::string_view reason) {
-  while (!challenges_.empty()) close_link(challenges_.begin()->second.rival.link, reason);
+  while (!name_conflicts_.empty()) close_link(name_conflicts_.begin()->second.duplicate.link, reason);
   while (!sessions_.empty()) close_link(sessions_.begin()->second.node.link, reason);
 }
 
-void node_sessions::forget_link(node_protocol::link_id link, std::string_view reason) {
+void node_sessions::forget_link(node::protocol::link_id link, std::string_view reason) {
   const auto entry = node_names_.extract(link);
   if (entry.empty()) return;
   const auto& name = entry.mapped();
-  const auto pending_challenge = challenges_.extract(name);
+  const auto conflict = name_conflicts_.extract(name);
   if (sessions_.at(name).node.link != link) return;  // the link belonged to a second process that claimed the name
   end_session(name, reason);
-  if (!pending_challenge.empty()) open_session(std::move(pending_challenge.mapped().rival));
+  if (!conflict.empty()) open_session(std::move(conflict.mapped().duplicate));
 }
 
 void node_sessions::end_session(const std::string& node, std::string_view reason) {
@@ -299,4 +300,4 @@ void node_sessions::end_session(const std::string& node, std::string_view reason
   observer_.on_ended(node);
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

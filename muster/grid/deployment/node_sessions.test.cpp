@@ -1,6 +1,6 @@
 #include "muster/grid/deployment/tracker_fixture.test.hpp"
 
-namespace muster::deployment::tests {
+namespace muster::grid::deployment::tests {
 namespace {
 
 using node_session = tracker_fixture;
@@ -108,41 +108,42 @@ TEST_F(node_session, is_replaced_immediately_when_the_same_node_process_connects
   EXPECT_EQ(last_grid_state.nodes.find("n")->address, "address 2");
 }
 
-// A *rival* is another process that claims the name of a node that has a session.
-TEST_F(node_session, is_refused_to_a_rival_if_the_connected_node_still_answers) {
+// A *duplicate node* is another process that claims the name of a node that has a session.
+TEST_F(node_session, is_refused_to_a_duplicate_node_if_the_connected_node_still_answers) {
   connect("n");
-  const auto rival = send_hello("n", /*incarnation=*/2);
-  const auto reason = take<wire::refusal>(rival).at(0).reason;
+  const auto duplicate = send_hello("n", /*incarnation=*/2);
+  const auto reason = take<wire::refusal>(duplicate).at(0).reason;
   EXPECT_EQ(reason.code, errc::already_exists);
   EXPECT_THAT(reason.message, HasSubstr("address 1")) << "the refusal names the address of the connected node";
-  EXPECT_EQ(closed, std::set{rival});
+  EXPECT_EQ(closed, std::set{duplicate});
 }
 
-TEST_F(node_session, goes_to_the_rival_when_the_old_link_closes) {
+TEST_F(node_session, goes_to_the_duplicate_node_when_the_old_link_closes) {
   const auto old_link = connect("n");
   paused.insert(old_link);
-  const auto rival = send_hello("n", /*incarnation=*/2);
-  EXPECT_TRUE(inboxes[rival].empty());
+  const auto duplicate = send_hello("n", /*incarnation=*/2);
+  EXPECT_TRUE(inboxes[duplicate].empty());
   EXPECT_EQ(take<wire::refusal>(send_hello("n", /*incarnation=*/3)).at(0).reason.code, errc::unavailable);
   disconnect(old_link);
-  EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
+  EXPECT_EQ(take<wire::welcome>(duplicate).size(), 1U);
 }
 
-TEST_F(node_session, goes_to_the_rival_after_two_seconds_if_the_node_does_not_answer_a_new_ping) {
+TEST_F(node_session, goes_to_the_duplicate_node_after_two_seconds_if_the_node_does_not_answer_a_new_ping) {
   const auto old_link = connect("n");
   paused.insert(old_link);
   pass(1s);
-  const auto rival = send_hello("n", /*incarnation=*/2);
-  // This pong answers the ping from before the rival appeared, so it does not prove that the node is still alive.
+  const auto duplicate = send_hello("n", /*incarnation=*/2);
+  // This pong answers the ping from before the duplicate node appeared, so it does not prove that the node is still
+  // alive.
   send_from(old_link, wire::pong{});
   pass(1999ms);
-  EXPECT_TRUE(inboxes[rival].empty());
+  EXPECT_TRUE(inboxes[duplicate].empty());
   pass(1ms);
-  EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
+  EXPECT_EQ(take<wire::welcome>(duplicate).size(), 1U);
   EXPECT_EQ(closed, std::set{old_link});
 }
 
-TEST_F(node_session, stays_when_the_rival_leaves) {
+TEST_F(node_session, stays_when_the_duplicate_node_leaves) {
   paused.insert(connect("n"));
   disconnect(send_hello("n", /*incarnation=*/2));
   pass(5s);
@@ -171,4 +172,4 @@ TEST_F(node_session, ends_when_the_node_breaks_the_protocol_or_a_limit) {
 }
 
 }  // namespace
-}  // namespace muster::deployment::tests
+}  // namespace muster::grid::deployment::tests

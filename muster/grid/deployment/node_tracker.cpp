@@ -5,15 +5,15 @@
 
 #include "muster/base/release.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
-using session_kind = node_protocol::session_event::kind;
+using session_kind = node::protocol::session_event::kind;
 
 // How often the tracker looks for expired requests and rollouts. Their timeouts are seconds long, so this is enough.
 constexpr duration timeout_check_interval = std::chrono::milliseconds{250};
 
-bool is_same_term(const node_protocol::position& left, const node_protocol::position& right) {
+bool is_same_term(const node::protocol::position& left, const node::protocol::position& right) {
   return left.database == right.database && left.term == right.term;
 }
 
@@ -22,8 +22,8 @@ bool stays_master_in_term(const replica_state& previous, const replica_state& cu
          is_same_term(previous.status.log_position, current.status.log_position);
 }
 
-bool nodes_need_new_status(const node_protocol::replica_status& previous,
-                           const node_protocol::replica_status& current) {
+bool nodes_need_new_status(const node::protocol::replica_status& previous,
+                           const node::protocol::replica_status& current) {
   return previous.is_master != current.is_master || !is_same_term(previous.log_position, current.log_position) ||
          previous.replicas != current.replicas || previous.terms != current.terms;
 }
@@ -37,7 +37,7 @@ name_set nodes_named_in(const catalog::state& state) {
 }
 
 void log_changes(const std::vector<server_change>& changes, shared_state& shared) {
-  const auto log = [&](std::string_view name, const descriptor::server_entry& server) {
+  const auto log = [&](std::string_view name, const catalog::descriptor::server_entry& server) {
     shared.log(event{severity::info, name}.with("server", server.id).with("node", server.node));
   };
   for (const auto& [before, after] : changes) {
@@ -112,49 +112,51 @@ request_failure node_tracker::stop_failure() const {
 
 // --- Nodes ---
 
-void node_tracker::handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message,
+void node_tracker::handle_message(node::protocol::link_id link, trust::peer origin, node::protocol::to_replica message,
                                   instant now) {
   shared_.now = now;
-  if (auto* hello = std::get_if<node_protocol::hello>(&message)) {
+  if (auto* hello = std::get_if<node::protocol::hello>(&message)) {
     sessions_.handle_hello({link, std::move(origin), std::move(*hello)});
     return;
   }
   const auto node = sessions_.handle_traffic(link);
   if (!node) return;
-  if (auto* report = std::get_if<node_protocol::report>(&message)) {
+  if (auto* report = std::get_if<node::protocol::report>(&message)) {
     handle_report(link, *node, std::move(*report));
-  } else if (const auto* pong = std::get_if<node_protocol::pong>(&message)) {
+  } else if (const auto* pong = std::get_if<node::protocol::pong>(&message)) {
     sessions_.handle_pong(*node);
     grid_.handle_load(*node, pong->load);
-  } else if (const auto* reply = std::get_if<node_protocol::reply>(&message)) {
+  } else if (const auto* reply = std::get_if<node::protocol::reply>(&message)) {
     requests_.handle_reply(*node, *reply);
-  } else if (const auto* applied = std::get_if<node_protocol::applied>(&message)) {
+  } else if (const auto* applied = std::get_if<node::protocol::applied>(&message)) {
     if (const auto confirmed = assignments_.handle_applied(*node, *applied)) {
       rollouts_.handle_confirmation(*node, *confirmed);
     }
-  } else if (auto* data = std::get_if<node_protocol::agent_data>(&message)) {
+  } else if (auto* data = std::get_if<node::protocol::agent_data>(&message)) {
     shared_.effects.for_agents.push_back({session_kind::data, link, *node, std::move(data->content)});
-  } else if (const auto* complaint = std::get_if<node_protocol::complaint>(&message)) {
-    grid_.handle_complaint(*node, complaint->text);
-  } else if (auto* missing = std::get_if<node_protocol::missing_changes>(&message)) {
+  } else if (const auto* problem_report = std::get_if<node::protocol::problem_report>(&message)) {
+    grid_.handle_problem_report(*node, problem_report->text);
+  } else if (auto* missing = std::get_if<node::protocol::missing_changes>(&message)) {
     grid_.handle_missing_changes(*node, std::move(*missing));
-  } else if (auto* usage = std::get_if<node_protocol::usage_report>(&message)) {
+  } else if (auto* usage = std::get_if<node::protocol::usage_report>(&message)) {
     grid_.handle_usage(*node, std::move(*usage));
-  } else if (auto* unreached = std::get_if<node_protocol::unreached_replicas>(&message)) {
+  } else if (auto* unreached = std::get_if<node::protocol::unreached_replicas>(&message)) {
     grid_.handle_unreached(*node, std::move(*unreached));
-  } else if (auto* revocations = std::get_if<node_protocol::revocation_list>(&message)) {
+  } else if (const auto* notice = std::get_if<node::protocol::log_notice>(&message)) {
+    grid_.handle_log_changed(*node, notice->server);
+  } else if (auto* revocations = std::get_if<node::protocol::revocation_list>(&message)) {
     handle_revocations(*node, std::move(revocations->entries));
-  } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
+  } else if (std::holds_alternative<node::protocol::reload_notice>(message)) {
     grid_.expect(*node);
     sessions_.close_link(link, "the node is being reloaded");
-  } else if (std::get<node_protocol::subscription>(message).is_wanted) {
+  } else if (std::get<node::protocol::subscription>(message).is_wanted) {
     assignments_.subscribe(*node);
   } else {
     assignments_.unsubscribe(*node);
   }
 }
 
-void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
+void node_tracker::handle_report(node::protocol::link_id link, const std::string& node, node::protocol::report report) {
   if (const auto recent = check_peer_release(node, report.node.daemon.version); !recent) {
     return sessions_.expel(node, recent.error());
   }
@@ -164,14 +166,14 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
     report.runs_programs = false;
     report.servers.clear();
   }
-  if (is_first_report) shared_.effects.news.push_back({node, origin, report.runs_programs});
+  if (is_first_report) shared_.effects.node_updates.push_back({node, origin, report.runs_programs});
   if (const auto outcome = grid_.handle_report(node, std::move(report)); !outcome) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);
   } else if (is_first_report) {
     // Clear any problem that the node reported earlier, because it may have joined this grid since. If the problem
     // persists, the node reports it again.
-    grid_.handle_complaint(node, /*text=*/{});
+    grid_.handle_problem_report(node, /*text=*/{});
     grid_.handle_refusal(node, /*text=*/{});
     requests_.handle_presence_changed(node);
   }
@@ -181,17 +183,19 @@ void node_tracker::handle_revocations(const std::string& node, trust::revocation
   if (!shared_.revoked || stored.size() > trust::revocations_max) return;
   auto further = stored;
   std::erase_if(further, [&](const auto& entry) { return trust::includes(*shared_.revoked, entry); });
-  if (!further.empty()) shared_.effects.news.push_back({node, sessions_.origin_of(node), {}, std::move(further)});
+  if (!further.empty()) {
+    shared_.effects.node_updates.push_back({node, sessions_.origin_of(node), {}, std::move(further)});
+  }
   grid_.handle_revocations(node, std::move(stored));
 }
 
-void node_tracker::handle_closed(node_protocol::link_id link, instant now) {
+void node_tracker::handle_closed(node::protocol::link_id link, instant now) {
   shared_.now = now;
   sessions_.handle_closed(link);
 }
 
 void node_tracker::on_opened(const connecting_node& node) {
-  shared_.effects.news.push_back({node.name(), node.origin});
+  shared_.effects.node_updates.push_back({node.name(), node.origin});
   grid_.handle_opened(node);
 }
 
@@ -209,13 +213,14 @@ void node_tracker::on_ended(const std::string& node) {
   requests_.handle_presence_changed(node);
 }
 
-void node_tracker::on_rival_refused(const std::string& node, const std::string& text) {
-  grid_.handle_rival(node, text);
+void node_tracker::on_duplicate_refused(const std::string& node, const std::string& text) {
+  grid_.handle_name_conflict(node, text);
 }
 
 // --- Callers ---
 
-void node_tracker::handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now) {
+void node_tracker::handle_request(ticket caller, const std::string& node, node::protocol::command command,
+                                  instant now) {
   shared_.now = now;
   if (is_stopped_) {
     shared_.effects.answers.emplace_back(caller, std::unexpected{stop_failure()});
@@ -234,7 +239,8 @@ void node_tracker::handle_locate(ticket caller, const std::string& id, locator::
   }
 }
 
-void node_tracker::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now) {
+void node_tracker::handle_owner_changed(const std::string& server, const catalog::descriptor::server_owner& owner,
+                                        instant now) {
   shared_.now = now;
   grid_.handle_owner_changed(server, owner);
   assignments_.handle_owner_changed(server);
@@ -286,4 +292,4 @@ instant node_tracker::next_deadline() const noexcept {
   return std::min(sessions_.next_deadline(), has_timers ? next_timeout_check_ : instant_never);
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

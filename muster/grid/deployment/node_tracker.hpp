@@ -7,7 +7,7 @@
 #include "muster/grid/deployment/activations.hpp"
 #include "muster/grid/deployment/rollouts.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// A replica's side of the node protocol (docs/internals/protocols/nodes.md). It keeps sessions with the nodes,
 /// collects their reports in a `grid_state`, assigns servers to them, forwards requests, and activates servers. It does
@@ -34,16 +34,17 @@ class node_tracker final : private node_sessions::observer {
   void set_disabled_by_import(name_set servers) { shared_.disabled_by_import = std::move(servers); }
   /// Sends the revocations to all nodes. Call it only if the grid's certificates have roles.
   void set_revocations(const trust::revocations& list);
-  void handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message, instant now);
-  void handle_closed(node_protocol::link_id link, instant now);
+  void handle_message(node::protocol::link_id link, trust::peer origin, node::protocol::to_replica message,
+                      instant now);
+  void handle_closed(node::protocol::link_id link, instant now);
 
   /// Sends the command to the node. The answer comes in `ready::answers`.
-  void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
+  void handle_request(ticket caller, const std::string& node, node::protocol::command command, instant now);
   /// Activates `candidates` for a client that asks for `id`, an adapter or replica group. The answer comes in
   /// `ready::answers` when the wait is over; see `activations`.
   void handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates, instant now);
   /// Records that a client session has allocated or released the server.
-  void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now);
+  void handle_owner_changed(const std::string& server, const catalog::descriptor::server_owner& owner, instant now);
   /// Answers in `ready::rollouts` when the rollout of the change with this serial (its number in the replication log)
   /// has ended. `handle_replica_state` must already have seen that change.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
@@ -60,13 +61,13 @@ class node_tracker final : private node_sessions::observer {
   void on_opened(const connecting_node& node) override;
   void on_silence_changed(const std::string& node, bool is_silent) override;
   void on_ended(const std::string& node) override;
-  void on_rival_refused(const std::string& node, const std::string& text) override;
+  void on_duplicate_refused(const std::string& node, const std::string& text) override;
   void on_incompatible(const std::string& node, const std::string& reason) override {
     grid_.handle_refusal(node, reason);
   }
 
   void handle_applications_changed(const replica_state& previous);
-  void handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report);
+  void handle_report(node::protocol::link_id link, const std::string& node, node::protocol::report report);
   void handle_revocations(const std::string& node, trust::revocations stored);
   void tick();
   void deliver_request_outcomes();
@@ -84,4 +85,4 @@ class node_tracker final : private node_sessions::observer {
   bool is_stopped_{false};
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

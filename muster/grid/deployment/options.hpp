@@ -7,7 +7,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 struct options {
   std::string replica_name{};
@@ -23,10 +23,10 @@ struct options {
   unsigned missed_pings_max{3};
   /// If another process claims the name of a connected node, the replica pings that node. The node keeps its session
   /// only if it answers within this time.
-  duration challenge_timeout{std::chrono::seconds{2}};
+  duration name_conflict_timeout{std::chrono::seconds{2}};
   /// How long requests wait for a node's first report of its servers. The wait starts when the replica begins to serve,
   /// and again when the node opens a session.
-  duration arrival_timeout{node_protocol::arrival_time};
+  duration arrival_timeout{node::protocol::arrival_time};
   /// How long a new request waits for a silent node to answer again.
   duration silence_timeout{std::chrono::seconds{2}};
   /// How long a responsive node may take for a request. A start or stop also gets the server's own timeouts.
@@ -61,4 +61,4 @@ struct options {
   bool is_migrating{false};  ///< a migration is in progress, so inactive nodes may still belong to IceGrid
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -8,7 +8,7 @@
 #include "muster/base/error.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 enum class failure_origin : std::uint8_t {
   node,         ///< the node has answered with this error
@@ -23,7 +23,7 @@ struct request_failure {
 
 /// The outcome of any request to a node. The value is `std::monostate` unless the request reads a file or calls an
 /// admin facet.
-using request_outcome = std::expected<node_protocol::inspection_result, request_failure>;
+using request_outcome = std::expected<node::protocol::inspection_result, request_failure>;
 
 /// How the nodes have carried out a change of applications. A node that was already down is in neither list: it gets
 /// its servers when it connects.
@@ -33,4 +33,4 @@ struct rollout_outcome {
   bool has_kept_data{false};               ///< the data of removed servers and services was not deleted
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

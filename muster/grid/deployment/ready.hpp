@@ -10,14 +10,14 @@
 #include "muster/grid/deployment/outcomes.hpp"
 #include "muster/grid/node/protocol/session_event.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// Identifies a call to the `node_tracker` that is answered later. The caller chooses the number.
 using ticket = strong<struct deployment_ticket_tag, std::uint64_t>;
 
 struct outgoing {
-  node_protocol::link_id link;
-  node_protocol::to_node content;
+  node::protocol::link_id link;
+  node::protocol::to_node content;
 };
 
 struct finished_activation {
@@ -26,7 +26,7 @@ struct finished_activation {
 };
 
 /// Facts that the replica has learned about a node, when its session opened or from a later message.
-struct node_news {
+struct node_update {
   std::string node;
   trust::peer origin;
   std::optional<bool> runs_programs{};
@@ -38,12 +38,12 @@ struct node_news {
 struct ready {
   std::optional<deployment::grid_state> grid_state;
   std::vector<outgoing> messages;
-  std::vector<node_protocol::link_id> links_to_close;
+  std::vector<node::protocol::link_id> links_to_close;
   std::vector<event> events;
   std::vector<std::pair<ticket, request_outcome>> answers;   ///< the answers to `handle_request` and `handle_locate`
   std::vector<std::pair<ticket, rollout_outcome>> rollouts;  ///< the answers to `handle_await_applied`
-  std::vector<node_protocol::session_event> for_agents;
-  std::vector<node_news> news;
+  std::vector<node::protocol::session_event> for_agents;
+  std::vector<node_update> node_updates;
 
   // The fields below are only for metrics.
   std::vector<finished_activation> activations;
@@ -51,4 +51,4 @@ struct ready {
   std::size_t nodes_refused{0};
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

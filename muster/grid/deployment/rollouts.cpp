@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
 constexpr std::size_t remembered_rollouts_max = 256;
@@ -105,4 +105,4 @@ void rollouts::advance_all() {
   std::erase_if(running_, is_finished);
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -7,7 +7,7 @@
 
 #include "muster/grid/deployment/assignments.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// Tracks each change of applications until the affected nodes have carried it out. First the nodes stop old servers
 /// and install new ones. If the change succeeds, they then delete the data of removed servers and services.
@@ -58,4 +58,4 @@ class rollouts {
   std::deque<rollout> finished_;
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -5,14 +5,14 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 namespace {
 
-name_set services_of(const descriptor::server_entry& entry) {
+name_set services_of(const catalog::descriptor::server_entry& entry) {
   name_set names;
   if (const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get())) {
     for (const auto& service : box->services) {
-      // Skip empty names: a `node_protocol::removal` with an empty service name removes the whole server.
+      // Skip empty names: a `node::protocol::removal` with an empty service name removes the whole server.
       if (service.descriptor && !service.descriptor->name.empty()) names.insert(service.descriptor->name);
     }
   }
@@ -48,7 +48,7 @@ catalog::state without_ended_rollouts(const catalog::state& before, const catalo
 
 void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::state& state,
                    const std::string& application) {
-  std::set<const descriptor::server_entry*> changed;
+  std::set<const catalog::descriptor::server_entry*> changed;
   for (const auto& [node, node_changes] : changes) {
     for (const auto& change : node_changes) changed.insert(change.after);
   }
@@ -60,8 +60,8 @@ void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::
   }
 }
 
-std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
-                                                const catalog::state& state) {
+std::vector<node::protocol::removal> removals_of(const catalog::descriptor::server_entry& old_entry,
+                                                 const catalog::state& state) {
   const auto* application = state.find_application(old_entry.application);
   // Delete no data if the application has problems, because its servers may be missing only as a result of them.
   if (application != nullptr && !application->owned->problems.empty()) return {};
@@ -70,7 +70,7 @@ std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& 
   if (current == nullptr) return {{.server = old_entry.id}};
   if (current->entry.node != old_entry.node || !current->entry.problem.empty()) return {};
 
-  std::vector<node_protocol::removal> removals;
+  std::vector<node::protocol::removal> removals;
   const auto remaining = services_of(current->entry);
   for (const auto& service : services_of(old_entry)) {
     if (!remaining.contains(service)) removals.push_back({old_entry.id, service});
@@ -78,9 +78,9 @@ std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& 
   return removals;
 }
 
-bool is_deployed(const node_protocol::removal& removal, const catalog::state& state) {
+bool is_deployed(const node::protocol::removal& removal, const catalog::state& state) {
   const auto* server = state.find_server(removal.server);
   return server != nullptr && (removal.service.empty() || services_of(server->entry).contains(removal.service));
 }
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

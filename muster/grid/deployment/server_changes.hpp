@@ -5,12 +5,12 @@
 
 #include "muster/grid/deployment/shared_state.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// How a server differs between two states of the catalog, as one node sees it. Both pointers point into those states.
 struct server_change {
-  const descriptor::server_entry* before{nullptr};  ///< null: the server is new on this node
-  const descriptor::server_entry* after{nullptr};   ///< null: the server has left this node
+  const catalog::descriptor::server_entry* before{nullptr};  ///< null: the server is new on this node
+  const catalog::descriptor::server_entry* after{nullptr};   ///< null: the server has left this node
 };
 
 /// The changed servers, by node. A server that has moved appears under both nodes.
@@ -30,10 +30,10 @@ void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::
 /// server has lost. Returns nothing if the server has moved to another node. Also returns nothing if the application
 /// has `problems` (invalid parts, or names already taken): `state` may then lack servers that the descriptor still has.
 /// Nor does it return anything during a rollout, which may still be undone.
-[[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
-                                                              const catalog::state& state);
+[[nodiscard]] std::vector<node::protocol::removal> removals_of(const catalog::descriptor::server_entry& old_entry,
+                                                               const catalog::state& state);
 
 /// Whether `state` has the server or service that `removal` names, on any node.
-[[nodiscard]] bool is_deployed(const node_protocol::removal& removal, const catalog::state& state);
+[[nodiscard]] bool is_deployed(const node::protocol::removal& removal, const catalog::state& state);
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

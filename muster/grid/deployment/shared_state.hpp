@@ -10,7 +10,7 @@
 #include "muster/grid/deployment/options.hpp"
 #include "muster/grid/deployment/ready.hpp"
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 template <typename Value>
 using by_name = std::map<std::string, Value, std::less<>>;
@@ -19,10 +19,10 @@ using name_set = std::set<std::string, std::less<>>;
 /// The state, at one moment, of the replica that owns the `node_tracker`.
 struct replica_state {
   catalog::state catalog{};
-  node_protocol::replica_status status{};
+  node::protocol::replica_status status{};
   bool is_serving{false};  ///< false while the replica starts or stops
   bool accepts_changes{false};
-  std::vector<node_protocol::member> members{};  ///< all known replicas; empty unless this replica is the master
+  std::vector<node::protocol::member> members{};  ///< all known replicas; empty unless this replica is the master
 };
 
 /// The inputs that all parts of the `node_tracker` read, and the effects that they produce.
@@ -35,10 +35,10 @@ struct shared_state {
   /// The revoked certificates. Null unless the grid's certificates have roles.
   std::shared_ptr<const trust::revocations> revoked{};
 
-  void send(node_protocol::link_id link, node_protocol::to_node message) {
+  void send(node::protocol::link_id link, node::protocol::to_node message) {
     effects.messages.push_back({link, std::move(message)});
   }
   void log(event entry) { effects.events.push_back(std::move(entry)); }
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -11,10 +11,10 @@
 #include "muster/grid/deployment/node_tracker.hpp"
 #include "muster/grid/locator/test_views.hpp"
 
-namespace muster::deployment::tests {
+namespace muster::grid::deployment::tests {
 
 using namespace std::chrono_literals;
-namespace wire = node_protocol;
+namespace wire = node::protocol;
 using ::testing::HasSubstr;
 using names = std::vector<std::string>;
 using link_number = std::uint64_t;
@@ -145,4 +145,4 @@ class tracker_fixture : public ::testing::Test {
   std::uint64_t last_ticket{0};
 };
 
-}  // namespace muster::deployment::tests
+}  // namespace muster::grid::deployment::tests

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace muster::deployment {
+namespace muster::grid::deployment {
 
 /// How the nodes carry out a change of one application.
 struct update_style {
@@ -14,4 +14,4 @@ struct update_style {
   bool keeps_data{false};  ///< the nodes keep the data of the servers that the change removes
 };
 
-}  // namespace muster::deployment
+}  // namespace muster::grid::deployment

@@ -6,7 +6,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/grid/front_end/exchanges.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
 enum class sent_from : std::uint8_t { loopback, proxy, elsewhere };
@@ -30,9 +30,9 @@ result<std::optional<api::principal>> find_test_token(std::string_view token) {
 
 std::string outcome_of(const admission_case& row) {
   // 192.0.2.0/24 is reserved for documentation, so no machine has that address.
-  os::http_request request{"GET", "/api/v1/status", row.headers,
-                           row.place == sent_from::elsewhere ? "192.0.2.77" : "127.0.0.1",
-                           row.place != sent_from::elsewhere};
+  daemon::http_request request{"GET", "/api/v1/status", row.headers,
+                               row.place == sent_from::elsewhere ? "192.0.2.77" : "127.0.0.1",
+                               row.place != sent_from::elsewhere};
   if (row.place == sent_from::proxy) request.headers["x-forwarded-for"] = "192.0.2.77";
   request.headers.try_emplace("host", "grid.example.org:8500");
   const api::admission_rules rules{row.kind, row.anonymous, {{"grid.example.org"}, "consul", "Hosts"}};
@@ -116,4 +116,4 @@ TEST(admission, grants_nothing_without_a_token_if_the_grid_requires_one) {
 }
 
 }  // namespace
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -10,7 +10,7 @@
 #include "muster/grid/replication/store/event_index.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::audit {
+namespace muster::grid::front_end {
 namespace {
 
 // Each string in a record is cut to this size. The log's size is limited, so a few huge names from one client could
@@ -41,7 +41,7 @@ result<api::event_page> read_event_page(const std::filesystem::path& directory, 
   constexpr std::size_t page_lines_max = 2000;
   // Limit the time spent on skipping old events. That is slow in files without an index, and blocks other requests.
   const auto skip_deadline = os::now() + std::chrono::milliseconds{50};
-  os::event_file_reader files{directory};
+  replication::event_file_reader files{directory};
   if (cursor == "recent") {
     files.seek_from_end(std::uint64_t{256} << 10U);
   } else if (!cursor.empty()) {
@@ -58,7 +58,7 @@ result<api::event_page> read_event_page(const std::filesystem::path& directory, 
     if (!line) return fail(std::move(line).error());
     page.is_at_end = !line->has_value();
     if (page.is_at_end) break;
-    if (os::is_event_before(**line, since)) {
+    if (replication::is_event_before(**line, since)) {
       files.skip_before(since);
       if (os::now() >= skip_deadline) break;
     } else {
@@ -97,4 +97,4 @@ void audit_log::append(std::span<const registry::audit_record> records) {
       "message", fmt::format("{}; events are lost until the event log can be written again", written.error().message)));
 }
 
-}  // namespace muster::audit
+}  // namespace muster::grid::front_end

@@ -11,7 +11,7 @@
 #include "muster/grid/registry/state/audit_trail.hpp"
 #include "muster/grid/replication/store/event_files.hpp"
 
-namespace muster::audit {
+namespace muster::grid::front_end {
 
 /// Reads one page of the event log, starting at `cursor`. Skips the events before `since`, but returns each line that
 /// has no readable time. A page can be empty although it is not the last one.
@@ -24,16 +24,16 @@ class audit_log {
  public:
   /// The records go to `files`. Despite the name of its type, `log` is the daemon's ordinary log. It gets an error when
   /// writing to `files` begins to fail.
-  audit_log(os::event_file_writer files, event_log& log, metrics::registry_metrics& metrics)
+  audit_log(replication::event_file_writer files, event_log& log, daemon::metrics::registry_metrics& metrics)
       : files_{std::move(files)}, log_{log}, metrics_{metrics} {}
 
   void append(std::span<const registry::audit_record> records);
 
  private:
-  os::event_file_writer files_;
+  replication::event_file_writer files_;
   event_log& log_;
-  metrics::registry_metrics& metrics_;
+  daemon::metrics::registry_metrics& metrics_;
   bool is_failing_{false};
 };
 
-}  // namespace muster::audit
+}  // namespace muster::grid::front_end

@@ -9,7 +9,7 @@
 #include "tests/support/event_recorder.hpp"
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::audit {
+namespace muster::grid::front_end {
 namespace {
 
 using ::testing::ElementsAre;
@@ -25,7 +25,7 @@ class audit_log_on_disk : public ::testing::Test {
   static constexpr std::uint64_t bytes_max = 1'000'000;
   tests::scratch_directory folder;
   tests::event_recorder log;
-  metrics::registry_metrics counters;
+  daemon::metrics::registry_metrics counters;
 };
 
 TEST_F(audit_log_on_disk, keeps_a_record_on_one_line_and_a_cursor_leads_to_the_later_ones) {
@@ -46,4 +46,4 @@ TEST_F(audit_log_on_disk, reports_once_that_it_cannot_write) {
 }
 
 }  // namespace
-}  // namespace muster::audit
+}  // namespace muster::grid::front_end

@@ -3,11 +3,11 @@
 #include <memory>
 #include <string>
 #include "muster/base/instant.hpp"
-#include "muster/grid/front_end/api/gatekeeper.hpp"
+#include "muster/grid/front_end/api/authenticator.hpp"
 #include "muster/grid/front_end/consul/query.hpp"
 #include "muster/grid/services/wake.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 /// A replica or an agent, as the `consul_front_end` sees it. No function blocks, and any thread may call a responder.
 class consul_backend {
@@ -25,8 +25,8 @@ class consul_backend {
   // The front end calls these functions on its strand.
 
   // Checks that the sender has the `needed` right, and calls `done` with the admitted caller or a rejection.
-  virtual void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) = 0;
-  /// Checks that an admitted caller still has the right; see `api::gatekeeper::recheck`.
+  virtual void admit(const api::credentials& sender, api::right needed, api::authenticator::admission_done done) = 0;
+  /// Checks that an admitted caller still has the right; see `api::authenticator::recheck`.
   [[nodiscard]] virtual api::admission recheck(const api::credentials& sender, const api::principal& user,
                                                api::right needed) const = 0;
   /// Returns true if `current` has the data for the query, and false if it soon will. Fails if the data is unavailable.
@@ -51,4 +51,4 @@ class consul_backend {
                     const catalog::service_edit& wanted, const api::responder& done) = 0;
 };
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <chrono>
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
 constexpr duration held_retry_interval = std::chrono::milliseconds{50};
 constexpr std::string_view plain_text_type = "text/plain; charset=utf-8";
 
-os::http_response to_http(const consul::query_table::answer& answer, const consul_backend::freshness& age,
-                          bool is_text) {
+daemon::http_response to_http(const consul::query_table::answer& answer, const consul_backend::freshness& age,
+                              bool is_text) {
   const auto since_contact = std::chrono::duration_cast<std::chrono::milliseconds>(age.since_contact);
-  os::http_response out{answer.status, std::string{is_text ? plain_text_type : "application/json"}, /*body=*/{}};
+  daemon::http_response out{answer.status, std::string{is_text ? plain_text_type : "application/json"}, /*body=*/{}};
   out.shared_body = answer.body;
   out.headers.reserve(3);
   // Keep the capitalisation of these headers, because the client library ppconsul compares it exactly.
@@ -26,18 +26,18 @@ os::http_response to_http(const consul::query_table::answer& answer, const consu
 
 }  // namespace
 
-api::responder consul_front_end::responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
+api::responder consul_front_end::responder_of(const std::shared_ptr<daemon::http_exchange>& exchange) {
   return [exchange](api::response answer) {
     auto plain = consul::as_plain_text(std::move(answer));
     const bool is_json = plain.status == 200 && !plain.body.empty();
-    os::http_response out{plain.status, std::string{is_json ? "application/json" : plain_text_type},
-                          std::move(plain.body)};
+    daemon::http_response out{plain.status, std::string{is_json ? "application/json" : plain_text_type},
+                              std::move(plain.body)};
     if (out.status == 405) out.headers = {{"Allow", std::string{consul::allowed_methods(exchange->request().target)}}};
     exchange->respond(std::move(out));
   };
 }
 
-void consul_front_end::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender) {
+void consul_front_end::take(const std::shared_ptr<daemon::http_exchange>& exchange, api::credentials sender) {
   const auto& request = exchange->request();
   auto routed = consul::route({request.method, request.target}, self_.datacenter);
   if (!routed) return responder_of(exchange)(routed.error());
@@ -46,13 +46,14 @@ void consul_front_end::take(const std::shared_ptr<os::http_exchange>& exchange, 
   const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
   sender.renews_check = routed->renews_check;
-  backend_.admit(sender, needed,
-                 [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) mutable {
-                   user ? serve(exchange, sender, *user, std::move(known)) : responder_of(exchange)(user.error());
-                 });
+  backend_.admit(
+      sender, needed,
+      [this, exchange, sender, known = *std::move(routed)](const api::authenticator::admission& user) mutable {
+        user ? serve(exchange, sender, *user, std::move(known)) : responder_of(exchange)(user.error());
+      });
 }
 
-void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+void consul_front_end::serve(const std::shared_ptr<daemon::http_exchange>& exchange, const api::credentials& sender,
                              const api::principal& user, consul::routed_request routed) {
   if (routed.is_reload) return backend_.reload(responder_of(exchange));
   if (!routed.node_to_forget.empty()) {
@@ -136,4 +137,4 @@ instant consul_front_end::turn() {
   return std::min(queries_.handle_turn(backend_.current(), now), held_.empty() ? instant_never : retry_at_);
 }
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

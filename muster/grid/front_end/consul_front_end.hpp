@@ -10,7 +10,7 @@
 #include "muster/grid/front_end/consul_backend.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 /// Serves Consul's clients, at a replica or at an agent. It runs on the strand of the front end that owns it.
 class consul_front_end {
@@ -18,9 +18,9 @@ class consul_front_end {
   consul_front_end(consul_backend& backend, consul::identity self, os::strand& strand)
       : backend_{backend}, self_{std::move(self)}, strand_{strand} {}
 
-  [[nodiscard]] static api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange);
+  [[nodiscard]] static api::responder responder_of(const std::shared_ptr<daemon::http_exchange>& exchange);
 
-  void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
+  void take(const std::shared_ptr<daemon::http_exchange>& exchange, api::credentials sender);
   /// Retries the waiting reads. Call it when the backend's state has changed. Returns the deadline for the next call.
   [[nodiscard]] instant turn();
   /// Makes all waiting and future blocking queries return without waiting for a change.
@@ -29,7 +29,7 @@ class consul_front_end {
  private:
   /// The admitted caller of a read.
   struct reader {
-    std::shared_ptr<os::http_exchange> exchange;
+    std::shared_ptr<daemon::http_exchange> exchange;
     api::credentials sender;
     api::principal user;
     api::right needed;
@@ -40,7 +40,7 @@ class consul_front_end {
     instant arrival;
   };
 
-  void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+  void serve(const std::shared_ptr<daemon::http_exchange>& exchange, const api::credentials& sender,
              const api::principal& user, consul::routed_request routed);
   void read(const std::shared_ptr<const reader>& from, consul::query asked, instant arrival);
   /// Whether the caller is still connected, and still has its right. A caller that has lost the right while it was
@@ -61,4 +61,4 @@ class consul_front_end {
   instant retry_at_{};
 };
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -10,7 +10,7 @@
 #include "muster/grid/daemon/new_file.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
 constexpr std::string_view first_token_name = "admin";
@@ -20,8 +20,8 @@ constexpr duration first_token_poll_at_start = std::chrono::milliseconds{5};
 constexpr duration first_token_retry_delay = std::chrono::milliseconds{250};
 
 bool has_known_token(const std::string& file, const catalog::state& stored) {
-  const auto token = parse_first_token(os::read_text_file(file, first_token_bytes_max).value_or(""));
-  return token && stored.tokens().get(os::hash_of_token(*token)) != nullptr;
+  const auto token = parse_first_token(daemon::read_text_file(file, first_token_bytes_max).value_or(""));
+  return token && stored.tokens().get(daemon::hash_of_token(*token)) != nullptr;
 }
 
 }  // namespace
@@ -35,15 +35,15 @@ std::optional<std::string> parse_first_token(std::string_view text) {
 }
 
 result<std::string> read_or_create_token(const std::string& file) {
-  const auto text = os::read_text_file(file, first_token_bytes_max);
+  const auto text = daemon::read_text_file(file, first_token_bytes_max);
   if (text) {
     if (auto token = parse_first_token(*text)) return *std::move(token);
     return fail(errc::invalid_argument,
                 "'{}' has no token of at least 32 characters; remove the file to get a new token", file);
   }
   if (text.error().code != errc::not_found) return fail(text.error());
-  auto token = os::make_bearer_token();
-  return os::create_new_file(file, token + '\n', os::secret_file_mode).transform([&] { return token; });
+  auto token = daemon::make_bearer_token();
+  return daemon::create_new_file(file, token + '\n', daemon::secret_file_mode).transform([&] { return token; });
 }
 
 bool needs_first_token(const registry::published_state& state, const std::string& file) {
@@ -57,7 +57,7 @@ void first_token::start() {
 }
 
 void first_token::attempt() {
-  const auto state = replica_.service.current();
+  const auto state = replica_.runtime.current();
   if (!state->is_serving) {
     const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
     return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
@@ -84,7 +84,8 @@ void first_token::attempt() {
   const auto token = read_or_create_token(file);
   if (!token) return handle_outcome(fail(token.error()));
   replica_.administration->add_token(
-      {.user = "muster"}, {name_.empty() ? std::string{first_token_name} : name_, "admin", os::hash_of_token(*token)},
+      {.user = "muster"},
+      {name_.empty() ? std::string{first_token_name} : name_, "admin", daemon::hash_of_token(*token)},
       [this](const registry::admin_result<void>& outcome) {
         strand_.post([this, outcome] { outcome ? handle_outcome({}) : handle_outcome(fail(outcome.error().cause)); });
       });
@@ -103,4 +104,4 @@ void first_token::attempt_in(duration delay) {
   strand_.at(strand_.now() + delay, [this] { attempt(); });
 }
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -9,7 +9,7 @@
 #include "muster/grid/front_end/api/routes.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 inline constexpr std::size_t first_token_bytes_max = 512;
 
@@ -49,4 +49,4 @@ class first_token {
   std::string logged_failure_;
 };
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -4,10 +4,10 @@
 #include <utility>
 #include "muster/grid/front_end/api/messages.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
-class forwarded_exchange final : public os::http_exchange {
+class forwarded_exchange final : public daemon::http_exchange {
  public:
   explicit forwarded_exchange(registry::agent_call call)
       : call_{std::move(call)},
@@ -23,16 +23,16 @@ class forwarded_exchange final : public os::http_exchange {
     call_.answer({.status = 503, .content_type = "application/json", .body = std::move(refusal.body)});
   }
 
-  [[nodiscard]] const os::http_request& request() const noexcept override { return request_; }
+  [[nodiscard]] const daemon::http_request& request() const noexcept override { return request_; }
   void read_body(std::function<void(std::string)> use) override { use(std::move(call_.request.body)); }
   void watch_client() override {}
   [[nodiscard]] bool is_open() const noexcept override { return *call_.is_open; }
 
-  void respond(os::http_response response) override {
+  void respond(daemon::http_response response) override {
     if (has_responded_.exchange(true)) return;
-    agents::http_answer out{.status = static_cast<std::uint16_t>(response.status),
-                            .content_type = std::move(response.content_type),
-                            .body = std::move(response.body)};
+    services::agents::http_answer out{.status = static_cast<std::uint16_t>(response.status),
+                                      .content_type = std::move(response.content_type),
+                                      .body = std::move(response.body)};
     if (response.shared_body) out.body = *response.shared_body;
     for (auto& [name, value] : response.headers) out.headers.push_back({std::move(name), std::move(value)});
     call_.answer(std::move(out));
@@ -45,14 +45,14 @@ class forwarded_exchange final : public os::http_exchange {
 
  private:
   registry::agent_call call_;
-  const os::http_request request_;
+  const daemon::http_request request_;
   std::atomic<bool> has_responded_{false};
 };
 
 }  // namespace
 
-std::shared_ptr<os::http_exchange> exchange_of(registry::agent_call call) {
+std::shared_ptr<daemon::http_exchange> exchange_of(registry::agent_call call) {
   return std::make_shared<forwarded_exchange>(std::move(call));
 }
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

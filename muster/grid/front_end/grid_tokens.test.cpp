@@ -4,12 +4,12 @@
 
 #include "muster/grid/daemon/http/bearer_token.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
 TEST(grid_tokens, a_list_gives_the_owner_of_a_token_but_not_of_its_hash) {
-  const std::vector<catalog::access_token> tokens{{"ann", "admin", os::hash_of_token("one")},
-                                                  {"web", "register", os::hash_of_token("two")}};
+  const std::vector<catalog::access_token> tokens{{"ann", "admin", daemon::hash_of_token("one")},
+                                                  {"web", "register", daemon::hash_of_token("two")}};
   const auto owner = owner_of_token(tokens, "two").value_or(api::principal{});
   EXPECT_EQ(owner.name, "web");
   EXPECT_EQ(owner.right, api::right::register_services);
@@ -18,4 +18,4 @@ TEST(grid_tokens, a_list_gives_the_owner_of_a_token_but_not_of_its_hash) {
 }
 
 }  // namespace
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

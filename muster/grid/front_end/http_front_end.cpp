@@ -6,14 +6,15 @@
 #include "muster/grid/front_end/grid_tokens.hpp"
 #include "muster/os/name_resolver.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
 constexpr duration queue_time_max = std::chrono::seconds{10};
 
-api::admission_rules admission_rules_of(const config::registry_settings& settings, const registry::service& service) {
+api::admission_rules admission_rules_of(const daemon::registry_settings& settings,
+                                        const registry::replica_runtime& runtime) {
   api::admission_rules out{api::front_end_kind::replica, api::parse_right(settings.access.anonymous_right).value()};
-  out.grid_requires_token = [&service] { return service.current()->requires_token; };
+  out.grid_requires_token = [&runtime] { return runtime.current()->requires_token; };
   if (const auto& http = settings.http) {
     out.hosts = {http->host_names, settings.services.dns.domain, "Muster.Registry.Http.Hosts"};
     out.hosts.names.insert(out.hosts.names.end(), {os::host_name(), http->host});
@@ -29,11 +30,11 @@ http_front_end::http_front_end(const std::function<api::backend(executor&)>& bac
       to_master_{std::move(to_master)},
       log_{log},
       tokens_{replica_.settings.access.token_file, log},
-      gatekeeper_{admission_rules_of(replica_.settings, replica_.service),
-                  {.strand = strand_,
-                   .log = log,
-                   .find_token = std::bind_front(&http_front_end::owner_of, this),
-                   .verify = std::bind_front(&http_front_end::verify, this)}} {
+      authenticator_{admission_rules_of(replica_.settings, replica_.runtime),
+                     {.strand = strand_,
+                      .log = log,
+                      .find_token = std::bind_front(&http_front_end::owner_of, this),
+                      .verify = std::bind_front(&http_front_end::verify, this)}} {
   strand_.at_turn_end([this] {
     is_awake_ = false;
     strand_.wake_at(std::min(consul_.turn(), feed_.turn()));
@@ -52,7 +53,7 @@ void http_front_end::set_verifier(password_verifier verifier) {
 void http_front_end::stop() {
   is_stopping_ = true;
   strand_.stop();
-  gatekeeper_.refuse_waiting();
+  authenticator_.refuse_waiting();
 }
 
 void http_front_end::post(task work, const api::responder& done) {
@@ -63,13 +64,13 @@ void http_front_end::post(task work, const api::responder& done) {
   if (const auto posted = strand_.try_post(std::move(in_time)); !posted) done(api::to_response(posted.error()));
 }
 
-void http_front_end::take(const std::shared_ptr<os::http_exchange>& exchange) {
+void http_front_end::take(const std::shared_ptr<daemon::http_exchange>& exchange) {
   const auto& request = exchange->request();
   const auto refuse = [&](const error& cause) { responder_of(exchange)(api::to_response(cause)); };
   if (!is_for_consul(request.target) && !request.target.starts_with("/api/")) {
     return refuse({errc::not_found, "no such path; this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
   }
-  auto sender = sender_of(request, gatekeeper_.rules(), replica_.settings.http->uses_tls);
+  auto sender = sender_of(request, authenticator_.rules(), replica_.settings.http->uses_tls);
   if (!sender) return refuse(sender.error());
   if (request.method != "GET" && sender->is_on_this_machine) sender->replica = replica_.settings.replica_name;
   take_screened(exchange, *sender);
@@ -83,14 +84,15 @@ void http_front_end::take_from_agent(registry::agent_call call) {
   take_screened(exchange, sender);
 }
 
-bool http_front_end::is_from_root(const os::http_request& request, const api::credentials& sender) const {
+bool http_front_end::is_from_root(const daemon::http_request& request, const api::credentials& sender) const {
   return api::needs_of({request.method, request.target}).admits_root && root_token_.is_shown_by(sender);
 }
 
-void http_front_end::take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void http_front_end::take_screened(const std::shared_ptr<daemon::http_exchange>& exchange,
+                                   const api::credentials& sender) {
   const auto done = responder_of(exchange);
-  if (const auto state = replica_.service.current(); !state->is_serving && !is_from_root(exchange->request(), sender)) {
-    const auto cause = state->trouble.empty() ? "; /health says why" : ": " + state->trouble;
+  if (const auto state = replica_.runtime.current(); !state->is_serving && !is_from_root(exchange->request(), sender)) {
+    const auto cause = state->status_message.empty() ? "; /health says why" : ": " + state->status_message;
     const auto refusal = api::to_response({errc::unavailable, "this replica does not serve yet" + cause});
     return done(with_token_file(refusal, replica_, sender));
   }
@@ -100,18 +102,18 @@ void http_front_end::take_screened(const std::shared_ptr<os::http_exchange>& exc
   post([this, exchange, sender] { admit(exchange, sender); }, done);
 }
 
-void http_front_end::admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void http_front_end::admit(const std::shared_ptr<daemon::http_exchange>& exchange, const api::credentials& sender) {
   const auto& request = exchange->request();
   const auto needs = api::needs_of({request.method, request.target});
   if (needs.admits_root && root_token_.is_shown_by(sender)) return admit_root(exchange, sender, needs.right);
-  gatekeeper_.admit(sender, needs.right, [this, exchange, sender, needs](const auto& admission) {
+  authenticator_.admit(sender, needs.right, [this, exchange, sender, needs](const auto& admission) {
     if (!admission) return responder_of(exchange)(with_token_file(admission.error(), replica_, sender));
     if (needs.kind == api::route_kind::stream) return open_stream(exchange, sender, *admission);
     if (needs.right == api::right::read) return serve(exchange, sender, *admission, /*body=*/{});
     exchange->read_body([this, exchange, sender, needs, user = *admission](std::string body) {
       auto serve_if_allowed = [this, exchange, sender, needs, user, body = std::move(body)]() mutable {
         // A client can take a minute to send a large body.
-        const auto current = gatekeeper_.recheck(sender, user, needs.right);
+        const auto current = authenticator_.recheck(sender, user, needs.right);
         current ? serve(exchange, sender, user, std::move(body)) : responder_of(exchange)(current.error());
       };
       post(std::move(serve_if_allowed), responder_of(exchange));
@@ -119,9 +121,9 @@ void http_front_end::admit(const std::shared_ptr<os::http_exchange>& exchange, c
   });
 }
 
-void http_front_end::admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
+void http_front_end::admit_root(const std::shared_ptr<daemon::http_exchange>& exchange, api::credentials sender,
                                 api::right needed) {
-  if (replica_.service.trust().is_refused()) {
+  if (replica_.runtime.trust().is_refused()) {
     return responder_of(exchange)(api::to_response({errc::permission_denied,
                                                     "the other server agents reject this machine's certificate as "
                                                     "revoked; run the command on another server agent"}));
@@ -132,11 +134,11 @@ void http_front_end::admit_root(const std::shared_ptr<os::http_exchange>& exchan
   serve(exchange, sender, {"root@" + sender.replica, needed}, /*body=*/{});
 }
 
-void http_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+void http_front_end::serve(const std::shared_ptr<daemon::http_exchange>& exchange, const api::credentials& sender,
                            const api::principal& user, std::string body) {
   const auto& request = exchange->request();
   const api::request asked{request.method, request.target, std::move(body)};
-  const auto state = replica_.service.current();
+  const auto state = replica_.runtime.current();
   const auto needs = api::needs_of(asked, replica_.settings.replica_name);
   const bool is_promotion = needs.kind == api::route_kind::promotion;
   const auto successor = is_promotion ? api::replica_named_by(asked) : "";
@@ -153,7 +155,7 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
                                     const api::responder& done) {
   const bool is_edit = is_for_consul(asked.target);
   if (is_edit && asked.method == "GET") return backend_.confirm_as_master(done);
-  const auto answer = [=, this](const api::gatekeeper::admission& user) {
+  const auto answer = [=, this](const api::authenticator::admission& user) {
     if (user && is_edit) return backend_.take_forwarded(requester_of(user->name, sender), asked, done);
     if (user) return api::handle(replica_, requester_of(user->name, sender), user->right, asked, done);
     if (user.error().status != 401) return done(user.error());
@@ -171,20 +173,20 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
                                               replica_.settings.replica_name)}));
   }
   const auto needed = is_edit ? api::right::register_services : api::needs_of(asked).right;
-  post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
+  post([this, sender, needed, answer] { authenticator_.admit(sender, needed, answer); }, done);
 }
 
-void http_front_end::open_stream(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+void http_front_end::open_stream(const std::shared_ptr<daemon::http_exchange>& exchange, const api::credentials& sender,
                                  const api::principal& user) {
   feed_.subscribe([this, exchange, sender, user](const api::live_feed::event_text& event) {
-    return gatekeeper_.recheck(sender, user, api::right::read) && exchange->send_event(event);
+    return authenticator_.recheck(sender, user, api::right::read) && exchange->send_event(event);
   });
 }
 
 std::optional<api::principal> http_front_end::owner_of(std::string_view token) {
   tokens_.refresh();
-  const auto token_hash = os::hash_of_token(token);
-  const auto state = replica_.service.current();
+  const auto token_hash = daemon::hash_of_token(token);
+  const auto state = replica_.runtime.current();
   const auto* stored = state->view.state.tokens().get(token_hash);
   return stored != nullptr ? principal_of(stored->content) : tokens_.owner_of(token_hash);
 }
@@ -207,4 +209,4 @@ void http_front_end::verify(const api::authorization& login, bool is_local,
   });
 }
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

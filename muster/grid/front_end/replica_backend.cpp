@@ -5,24 +5,25 @@
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/front_end/consul/routes.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 consul::identity replica_backend::identity() const {
   const auto& settings = replica_.settings;
-  const auto http = settings.http.value_or(config::http_settings{});
+  const auto http = settings.http.value_or(daemon::http_settings{});
   return {escape_invalid_utf8(settings.replica_name), settings.services.datacenter, http.host};
 }
 
-void replica_backend::admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) {
-  gatekeeper_.admit(sender, needed, std::move(done));
+void replica_backend::admit(const api::credentials& sender, api::right needed,
+                            api::authenticator::admission_done done) {
+  authenticator_.admit(sender, needed, std::move(done));
 }
 
 result<bool> replica_backend::can_answer(const consul::query& /*asked*/) {
-  return replica_.service.current()->knows_services;
+  return replica_.runtime.current()->knows_services;
 }
 
 std::shared_ptr<const services::snapshot> replica_backend::current() {
-  if (auto state = replica_.service.current(); state != snapshot_source_) {
+  if (auto state = replica_.runtime.current(); state != snapshot_source_) {
     snapshot_ = std::make_shared<const services::snapshot>(snapshot_of(*state));
     snapshot_source_ = std::move(state);
   }
@@ -30,12 +31,12 @@ std::shared_ptr<const services::snapshot> replica_backend::current() {
 }
 
 void replica_backend::confirm(const api::responder& done) {
-  if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
+  if (replica_.runtime.current()->role == replication::role::master) return confirm_as_master(done);
   to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, done);
 }
 
 void replica_backend::confirm_as_master(const api::responder& done) const {
-  replica_.service.barrier([done](const result<replication::serial>& confirmed) {
+  replica_.runtime.barrier([done](const result<lineage::serial>& confirmed) {
     done(confirmed ? api::response{} : consul::refusal_of(confirmed.error()));
   });
 }
@@ -47,7 +48,7 @@ void replica_backend::reload(const api::responder& done) {
 
 void replica_backend::administer(const api::credentials& sender, const std::string& user, api::request asked,
                                  const api::responder& done) {
-  if (replica_.service.current()->role == replication::role::master) {
+  if (replica_.runtime.current()->role == replication::role::master) {
     return api::handle(replica_, api::requester_of(user, sender), api::right::admin, asked, done);
   }
   to_master_(sender, asked, done);
@@ -55,8 +56,8 @@ void replica_backend::administer(const api::credentials& sender, const std::stri
 
 void replica_backend::edit(const api::credentials& sender, const std::string& user, api::request asked,
                            const catalog::service_edit& wanted, const api::responder& done) {
-  if (replica_.service.current()->role == replication::role::slave) return forward(sender, asked, wanted, done);
-  replica_.service.instances().edit(api::requester_of(user, sender), wanted, consul::answer_with(done, wanted));
+  if (replica_.runtime.current()->role == replication::role::slave) return forward(sender, asked, wanted, done);
+  replica_.runtime.instances().edit(api::requester_of(user, sender), wanted, consul::answer_with(done, wanted));
 }
 
 void replica_backend::take_forwarded(const registry::requester& caller, const api::request& asked,
@@ -69,17 +70,17 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
           : fail(errc::invalid_argument,
                  "internal error: a slave forwarded a read to the master, but only changes may be forwarded");
   if (!wanted) return done(consul::refusal_of_body(wanted.error()));
-  replica_.service.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
+  replica_.runtime.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
 }
 
 void replica_backend::forward(const api::credentials& sender, const api::request& asked,
                               const catalog::service_edit& wanted, const api::responder& done) const {
-  if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
+  if (!services::is_renewal(replica_.runtime.current()->view.state, wanted)) return to_master_(sender, asked, done);
   // Answers a TTL renewal without the master. The renewal succeeds if the master is down, because the next master
   // grants a full TTL. It fails if this replica is partitioned from a live master, which would let the check expire.
   // Answering twice is harmless: an exchange sends only its first response.
-  const auto answer_alone = [&service = replica_.service, done] {
-    done(service.current()->is_partitioned
+  const auto answer_alone = [&runtime = replica_.runtime, done] {
+    done(runtime.current()->is_partitioned
              ? api::to_response({errc::unavailable,
                                  "this replica does not reach the master; renew the TTL check at another replica"})
              : api::response{});
@@ -89,10 +90,10 @@ void replica_backend::forward(const api::credentials& sender, const api::request
     strand_.cancel(timer);
     // Pass on the error of a master that is reachable but not writable. Such a master still confirms renewals unless
     // they change the check's status, so its error is final.
-    const auto state = replica_.service.current();
+    const auto state = replica_.runtime.current();
     const bool is_from_master = state->phase == replication::phase::active && !state->is_writable();
     answer.status < 500 || is_from_master ? done(answer) : answer_alone();
   });
 }
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -5,7 +5,7 @@
 
 #include "muster/grid/front_end/api/routes.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 /// The name of the root token's file. It is in the same directory as the first token's file.
 inline constexpr std::string_view root_token_name = "root-token";
@@ -24,4 +24,4 @@ class root_token {
   std::string hash_;
 };
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

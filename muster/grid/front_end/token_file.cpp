@@ -8,10 +8,10 @@
 #include "muster/grid/daemon/text_file.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 result<api::token_table> read_tokens(const std::string& path) {
-  const auto text = os::read_text_file(path, /*bytes_max=*/std::size_t{1} << 20U);
+  const auto text = daemon::read_text_file(path, /*bytes_max=*/std::size_t{1} << 20U);
   if (!text) return fail(text.error());
   auto tokens = api::parse_tokens(*text);
   if (!tokens) return fail(tokens.error().code, "{}: {}", path, tokens.error().message);
@@ -53,4 +53,4 @@ std::optional<api::principal> token_file::owner_of(std::string_view hash) const 
   return found != tokens_.end() ? std::optional{found->second} : std::nullopt;
 }
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

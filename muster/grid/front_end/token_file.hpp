@@ -8,7 +8,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/front_end/api/access.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 
 [[nodiscard]] result<api::token_table> read_tokens(const std::string& path);
 
@@ -35,4 +35,4 @@ class token_file {
   api::token_table tokens_;
 };
 
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

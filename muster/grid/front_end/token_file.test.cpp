@@ -8,7 +8,7 @@
 #include "tests/support/event_recorder.hpp"
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::front_end {
+namespace muster::grid::front_end {
 namespace {
 
 using ::testing::ElementsAre;
@@ -50,4 +50,4 @@ TEST_F(tokens_on_disk, are_all_invalid_while_the_file_is_broken_and_the_log_says
 }
 
 }  // namespace
-}  // namespace muster::front_end
+}  // namespace muster::grid::front_end

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-namespace muster::replication {
+namespace muster::grid::lineage {
 namespace {
 
 using steps = std::span<const lineage_step>;
@@ -49,20 +49,20 @@ bool is_copy_of(const history& copy, const history& original) noexcept {
          (has_replicated_apart(original, copy) && !has_replicated_apart(copy, original));
 }
 
-shortfall shortfall_of(const history& own, const history& other, const comparison& found) noexcept {
+lag_cause lag_cause_of(const history& own, const history& other, const comparison& found) noexcept {
   const auto own_terms = terms_apart(own, other);
   const auto other_terms = terms_apart(other, own);
   const bool is_lone_copy = are_of_copies(own_terms) && !has_replicated_apart(own, other);
   const serial needed = is_lone_copy ? last_before(own_terms, own.last) : own.last;
-  if (needed <= found.fork) return shortfall::none;
-  if (other_terms.empty() || needed <= last_before(other_terms, last_before(own_terms, needed))) return shortfall::lag;
-  if (found.overrules) return shortfall::given_up;
-  if (are_of_copies(other_terms)) return shortfall::by_copy;
-  const bool is_takeover = other_terms.front().term.origin() == term_origin::takeover;
+  if (needed <= found.fork) return lag_cause::none;
+  if (other_terms.empty() || needed <= last_before(other_terms, last_before(own_terms, needed))) return lag_cause::lag;
+  if (found.overrules) return lag_cause::given_up;
+  if (are_of_copies(other_terms)) return lag_cause::by_copy;
+  const bool is_failover = other_terms.front().term.origin() == term_origin::failover;
   // Count the other history as merely lagging if an operator or an arbiter has decided against it, because its replica
   // must then copy this history.
-  if (found.relation == relation::predecessor && (is_takeover || has_decision(own_terms))) return shortfall::lag;
-  return is_takeover ? shortfall::given_up : shortfall::by_promotion;
+  if (found.relation == relation::predecessor && (is_failover || has_decision(own_terms))) return lag_cause::lag;
+  return is_failover ? lag_cause::given_up : lag_cause::by_promotion;
 }
 
 }  // namespace
@@ -74,12 +74,12 @@ comparison compare(const history& own, const history& other) noexcept {
       .relation = relation_of(own, other), .fork = fork_point(own, other), .overrules = overrules(other, own)};
   if (is_copy_of(other, own)) out.copy = copy_side::other;
   if (is_copy_of(own, other)) out.copy = copy_side::own;
-  out.shortfall = shortfall_of(own, other, out);
+  out.lag_cause = lag_cause_of(own, other, out);
   // If each history has a forced term that the other lacks, only the history with the higher last term overrules. The
   // other one's forced term may be the older decision.
   if (out.overrules && out.relation != relation::successor && overrules(own, other)) {
     out.overrules = false;
-    if (out.shortfall == shortfall::given_up) out.shortfall = shortfall::by_promotion;
+    if (out.lag_cause == lag_cause::given_up) out.lag_cause = lag_cause::by_promotion;
   }
   return out;
 }
@@ -89,4 +89,4 @@ bool has_replicated_apart(const history& own, const history& other) noexcept {
   return !apart.empty() && own.replicated >= apart.front().first;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::lineage

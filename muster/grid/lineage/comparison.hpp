@@ -4,7 +4,7 @@
 
 #include "muster/grid/lineage/position.hpp"
 
-namespace muster::replication {
+namespace muster::grid::lineage {
 
 /// How another history relates to the local one. Each name describes the other history.
 enum class relation : std::uint8_t {
@@ -26,7 +26,7 @@ enum class copy_side : std::uint8_t { neither, own, other };
 
 /// Why the other history lacks changes of the local one. Changes that were made on a restored or cloned database and
 /// never replicated do not count.
-enum class shortfall : std::uint8_t {
+enum class lag_cause : std::uint8_t {
   none,
   lag,           ///< the other history is behind, and may still catch up
   by_copy,       ///< a restored or cloned database has begun a new term without the changes
@@ -35,9 +35,9 @@ enum class shortfall : std::uint8_t {
 };
 
 struct comparison {
-  replication::relation relation{relation::other_database};
+  grid::lineage::relation relation{relation::other_database};
   copy_side copy{copy_side::neither};
-  replication::shortfall shortfall{shortfall::none};
+  grid::lineage::lag_cause lag_cause{lag_cause::none};
   serial fork{};  ///< the last change that both histories have
   /// Whether an operator's decision makes the other history win: it has a term of `term_origin::decision`, such as a
   /// forced promotion, that the local one lacks. If each has such a term, only the history with the higher last term
@@ -52,7 +52,7 @@ struct comparison {
   /// Whether a slave with the other history needs `--force` to become the master. Its forced term or import has given
   /// up only the changes of earlier terms, because the operator may not have known of the others.
   [[nodiscard]] bool blocks_promotion() const noexcept {
-    return shortfall != shortfall::none && (shortfall != shortfall::given_up || relation != relation::successor);
+    return lag_cause != lag_cause::none && (lag_cause != lag_cause::given_up || relation != relation::successor);
   }
   [[nodiscard]] bool has_same_terms() const noexcept {
     return relation == relation::same || relation == relation::behind || relation == relation::ahead;
@@ -67,4 +67,4 @@ struct comparison {
 /// Whether any change from the terms that `own` has and `other` lacks has reached a second replica.
 [[nodiscard]] bool has_replicated_apart(const history& own, const history& other) noexcept;
 
-}  // namespace muster::replication
+}  // namespace muster::grid::lineage

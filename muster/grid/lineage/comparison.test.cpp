@@ -5,11 +5,11 @@
 #include <sstream>
 #include <string>
 
-namespace muster::replication {
+namespace muster::grid::lineage {
 namespace {
 
 /// Reads "1d@1 2p@5 | 9 r7": term 1 is a decision from change 1 on, and term 2 a promotion from change 5 on. The last
-/// change is 9, and those up to 7 are replicated. A `c` is a copy, and a `t` a takeover. Capitals give other ids.
+/// change is 9, and those up to 7 are replicated. A `c` is a copy, and a `t` a failover. Capitals give other ids.
 history history_of(const std::string& text) {
   history out;
   out.database = uuid{{1}};
@@ -18,7 +18,7 @@ history history_of(const std::string& text) {
   std::uint64_t first = 0;
   for (char letter = 0, at = 0; in >> std::ws && in.peek() != '|' && in >> number >> letter >> at >> first;) {
     constexpr std::array origins{term_origin::decision, term_origin::copy, term_origin::promotion,
-                                 term_origin::takeover};
+                                 term_origin::failover};
     prng random{number * 256 + static_cast<std::uint64_t>(letter)};
     const auto origin = origins.at(std::string_view{"dcptDCPT"}.find(letter) % origins.size());
     out.terms.begin(term::begun_by(origin, number, random), serial{first});
@@ -40,7 +40,7 @@ struct table_row {
 
 TEST(comparing_two_histories, follows_the_whole_table) {
   using enum relation;
-  using enum shortfall;
+  using enum lag_cause;
   constexpr auto neither = copy_side::neither;
   const std::vector<table_row> table{
       {"1d@1 | 9", "1d@1 | 9", {same, neither, none, serial{9}}},
@@ -102,4 +102,4 @@ TEST(a_terms_origin, is_a_decision_if_a_release_has_not_marked_it) {
 }
 
 }  // namespace
-}  // namespace muster::replication
+}  // namespace muster::grid::lineage

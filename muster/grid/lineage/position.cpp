@@ -6,7 +6,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::replication {
+namespace muster::grid::lineage {
 
 namespace {
 
@@ -25,7 +25,7 @@ term term::begun_by(term_origin origin, std::uint64_t number, prng& random) noex
 
 term_origin term::origin() const noexcept {
   const auto marked = static_cast<term_origin>(id.octets()[uuid_version_octet] >> uuid_version_shift);
-  return marked >= term_origin::copy && marked <= term_origin::takeover ? marked : term_origin::decision;
+  return marked >= term_origin::copy && marked <= term_origin::failover ? marked : term_origin::decision;
 }
 
 result<lineage> lineage::from_steps(std::vector<lineage_step> steps) {
@@ -134,4 +134,4 @@ history decode_history(byte_reader& in) {
   return in.failed() ? history{} : out;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::lineage

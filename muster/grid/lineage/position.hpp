@@ -10,7 +10,7 @@
 #include "muster/base/strong.hpp"
 #include "muster/base/uuid.hpp"
 
-namespace muster::replication {
+namespace muster::grid::lineage {
 
 /// The number of a change. The first change of a database has 1, and there are no gaps. 0 means "no change yet".
 using serial = strong<struct serial_tag, std::uint64_t>;
@@ -22,7 +22,7 @@ enum class term_origin : std::uint8_t {
   decision = 4,   ///< a new database, `--force` or an import; also any unmarked term from before 0.5.0
   copy = 8,       ///< a master started on a restored or cloned database, without `--force`
   promotion = 9,  ///< a switchover, a promotion or an old master's return, unless another value applies
-  takeover = 10,  ///< a failover, switchover or promotion (even forced) of a replica listed as in sync by the arbiter
+  failover = 10,  ///< a failover, switchover or promotion (even forced) of a replica listed as in sync by the arbiter
 };
 
 /// The period in which one master orders the changes. A new term, such as that of a promoted slave, gets a number above
@@ -42,7 +42,7 @@ struct term {
 
 /// A term and the serial of its first change, which need not exist yet.
 struct lineage_step {
-  replication::term term;
+  grid::lineage::term term;
   serial first;
 
   friend bool operator==(const lineage_step&, const lineage_step&) = default;
@@ -107,13 +107,13 @@ void encode(byte_writer& out, const history& value);
 [[nodiscard]] lineage decode_lineage(byte_reader& in);
 [[nodiscard]] history decode_history(byte_reader& in);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::lineage
 
 /// Prints a term like "2 (id 4f6c12ab)". The start of the id distinguishes two terms with the same number.
 template <>
-struct fmt::formatter<muster::replication::term> : fmt::formatter<std::string> {
+struct fmt::formatter<muster::grid::lineage::term> : fmt::formatter<std::string> {
   template <typename Context>
-  auto format(const muster::replication::term& value, Context& context) const {
+  auto format(const muster::grid::lineage::term& value, Context& context) const {
     return fmt::format_to(context.out(), "{} (id {})", value.number, value.id.str().substr(0, 8));
   }
 };

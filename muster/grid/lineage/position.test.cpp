@@ -6,7 +6,7 @@
 
 #include <map>
 
-namespace muster::replication {
+namespace muster::grid::lineage {
 namespace {
 
 /// Terms with the same number and different seeds get different ids.
@@ -156,4 +156,4 @@ TEST(history, round_trips_and_rejects_impossible_values) {
 }
 
 }  // namespace
-}  // namespace muster::replication
+}  // namespace muster::grid::lineage

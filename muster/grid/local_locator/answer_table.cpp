@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/ice_encoding.hpp"
 #include "muster/grid/replication/journal/checksum.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 namespace {
 
 constexpr std::size_t table_bytes_max = std::size_t{4} << 20U;
@@ -28,7 +28,7 @@ std::string key_of(const ice_request& request) {
 
 // Each stored answer is a key and a reply. A file in the older format (`is_bare`) begins with the byte 1, and has a
 // checksum after each answer.
-answer_table::answer_table(const envelope::opened& stored) {
+answer_table::answer_table(const node::envelope::opened& stored) {
   byte_reader in{byte_view{stored.content}.subspan(stored.is_bare ? 1 : 0)};
   while (!in.at_end()) {
     const auto key = in.string();
@@ -85,4 +85,4 @@ void answer_table::erase(entry_list::iterator entry) {
   entries_.erase(entry);
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -9,13 +9,13 @@
 #include "muster/grid/local_locator/ice_frames.hpp"
 #include "muster/grid/node/protocol/envelope.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 /// An LRU cache of the replicas' last answers, for use while no replica is reachable. Sans-IO, and owned by one thread.
 class answer_table {
  public:
   /// Loads the cache from `stored`, which is empty or holds an earlier result of `encode`.
-  explicit answer_table(const envelope::opened& stored);
+  explicit answer_table(const node::envelope::opened& stored);
   answer_table(const answer_table&) = delete;
   answer_table& operator=(const answer_table&) = delete;
 
@@ -43,4 +43,4 @@ class answer_table {
   bool has_changed_{false};
 };
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

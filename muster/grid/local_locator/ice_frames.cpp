@@ -6,7 +6,7 @@
 #include <boost/endian/conversion.hpp>
 #include "muster/grid/catalog/ice_encoding.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 namespace {
 
 enum class frame_type : std::uint8_t { request = 0, batch = 1, reply = 2, heartbeat = 3, close = 4 };
@@ -15,12 +15,13 @@ enum class frame_type : std::uint8_t { request = 0, batch = 1, reply = 2, heartb
 constexpr std::array<std::uint8_t, 8> frame_prefix{'I', 'c', 'e', 'P', 1, 0, 1, 0};
 constexpr std::size_t frame_size_offset = 10;
 constexpr std::uint8_t is_compressed = 2;
+constexpr auto mode_max = static_cast<std::uint8_t>(Ice::OperationMode::Idempotent);
 
 std::unexpected<error> malformed() { return fail(errc::corrupt, "the client does not speak Ice's protocol"); }
 
 /// Decompresses a frame's body with bzip2. The body begins with the frame's uncompressed size.
 result<bytes> decompress(byte_view body) {
-  catalog::ice_reader in{body};
+  ice_reader in{body};
   const auto frame_bytes = static_cast<std::uint32_t>(in.i32());
   if (frame_bytes <= frame_header_bytes || frame_bytes > frame_bytes_max) return malformed();
   bytes out(frame_bytes - frame_header_bytes);
@@ -33,36 +34,31 @@ result<bytes> decompress(byte_view body) {
   return out;
 }
 
-ice_request read_request(catalog::ice_reader& in, std::int32_t id) {
-  ice_request out{.id = id};
-  out.target.name = in.string();
-  out.target.category = in.string();
-  const auto facets = in.size();
-  if (facets == 1) out.facet = in.string();
-  out.operation = in.string();
-  const auto mode = in.u8();
-  for (auto left = in.count(/*item_bytes_min=*/2); left != 0; --left) {
-    auto& value = out.context[std::string{in.string()}];
-    value = in.string();
-  }
-  const auto params_bytes = static_cast<std::uint32_t>(catalog::ice_reader{in.rest()}.i32());
-  const auto params = in.take(params_bytes);
-  out.params.assign(params.begin(), params.end());
-  if (facets > 1 || mode > 2 || params_bytes < catalog::encapsulation_header_bytes) {
-    in.set_failed();
-  } else {
-    out.mode = static_cast<Ice::OperationMode>(mode);
+ice_request copy_of(const ice_request_view& request, std::int32_t id) {
+  ice_request out{.id = id,
+                  .target = {std::string{request.name}, std::string{request.category}},
+                  .facet = std::string{request.facet},
+                  .operation = std::string{request.operation},
+                  .mode = static_cast<Ice::OperationMode>(request.mode),
+                  .params = bytes(request.encapsulation.begin(), request.encapsulation.end())};
+  ice_reader context{request.context};
+  for (auto left = context.size(); left != 0; --left) {
+    auto& value = out.context[std::string{context.string()}];
+    value = context.string();
   }
   return out;
 }
 
 result<std::vector<ice_request>> read_body(frame_type type, byte_view body) {
-  catalog::ice_reader in{body};
+  ice_reader in{body};
   std::vector<ice_request> out;
+  // A batch begins with the number of its requests, which are all oneway. A single request begins with its id.
   const auto number = in.i32();
-  if (type == frame_type::request) out.push_back(read_request(in, /*id=*/number));
-  for (auto left = type == frame_type::batch ? number : 0; left > 0 && !in.failed(); --left) {
-    out.push_back(read_request(in, /*id=*/0));
+  const bool is_batch = type == frame_type::batch;
+  for (auto left = is_batch ? number : 1; left > 0; --left) {
+    const auto request = read_ice_request(in);
+    if (!request || request->mode > mode_max) return malformed();
+    out.push_back(copy_of(*request, is_batch ? 0 : number));
   }
   if (in.failed() || !in.at_end()) return malformed();
   return out;
@@ -106,4 +102,4 @@ void append_reply(bytes& out, const ice_request& request, const ice_answer& answ
   boost::endian::store_little_u32(&out[start + frame_size_offset], static_cast<std::uint32_t>(out.size() - start));
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

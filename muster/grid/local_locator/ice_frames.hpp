@@ -7,15 +7,17 @@
 #include <string_view>
 #include <vector>
 #include "muster/base/bytes.hpp"
+#include "muster/base/ice_request.hpp"
 #include "muster/base/result.hpp"
 
 /// The server side of Ice's protocol 1.0, as specified on the page "Protocol Messages" of Ice's manual.
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 inline constexpr std::size_t frame_header_bytes = 14;
 /// Ice's default for `Ice.MessageSizeMax`.
 inline constexpr std::size_t frame_bytes_max = std::size_t{1} << 20U;
 
+/// A copy of an `ice_request_view` in Ice's types, which can outlive its frame.
 struct ice_request {
   std::int32_t id{0};  ///< 0 if the caller wants no reply
   Ice::Identity target{};
@@ -24,15 +26,6 @@ struct ice_request {
   Ice::OperationMode mode{};
   Ice::Context context{};
   bytes params{};  ///< a whole encapsulation
-};
-
-enum class reply_status : std::uint8_t {
-  ok = 0,
-  user_exception = 1,
-  no_object = 2,
-  no_operation = 4,
-  local_exception = 5,
-  unknown_exception = 7,
 };
 
 struct ice_answer {
@@ -52,4 +45,4 @@ struct ice_answer {
 [[nodiscard]] result<std::vector<ice_request>> read_requests(byte_view frame);
 void append_reply(bytes& out, const ice_request& request, const ice_answer& answer);
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/ice_encoding.hpp"
 #include "muster/net/framing.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 namespace {
 
 namespace asio = boost::asio;
@@ -148,7 +148,7 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
 
   tcp::socket socket_;
   ice_port& port_;
-  os::port_budget::share share_;
+  daemon::port_budget::share share_;
   asio::steady_timer frame_timer_{socket_.get_executor()};
   bool is_timing_{false};
   bytes input_;
@@ -171,7 +171,7 @@ ice_port::ice_port(asio::io_context& context, std::vector<os::file_descriptor> s
     : acceptor_{context, std::move(sockets), std::bind_front(&ice_port::on_accepted, this)},
       heartbeat_timer_{context},
       take_{std::move(take)},
-      budget_{std::make_shared<os::port_budget>(os::full_port_log{"Muster.Node.Locator.Endpoint", &log})},
+      budget_{std::make_shared<daemon::port_budget>(daemon::full_port_log{"Muster.Node.Locator.Endpoint", &log})},
       connections_max_{ice_connections_max} {
   // Limit the connections to a quarter of the file descriptor limit, to leave enough for the node's servers.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
@@ -202,4 +202,4 @@ std::vector<os::file_descriptor> ice_port::close() {
   return acceptor_.release();
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -13,7 +13,7 @@
 #include "muster/grid/local_locator/ice_frames.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 class ice_connection;
 
@@ -71,13 +71,13 @@ class ice_port {
   /// timeout.
   void schedule_heartbeats();
 
-  os::accept_loop acceptor_;
+  daemon::accept_loop acceptor_;
   boost::asio::steady_timer heartbeat_timer_;
   bool is_heartbeat_scheduled_{false};
   const std::function<void(const call_pointer&)> take_;
-  const std::shared_ptr<os::port_budget> budget_;
+  const std::shared_ptr<daemon::port_budget> budget_;
   std::size_t connections_max_;
   std::set<std::shared_ptr<ice_connection>> connections_;
 };
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -4,11 +4,11 @@
 #include "muster/grid/local_locator/port_choice.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
-result<net::listening_sockets> listen(const config::host_and_port& wanted, const std::filesystem::path& file,
-                                      os::passed_sockets& inherited, event_log& log) {
-  const os::state_file choice{file, envelope::bare_form::text};
+result<net::listening_sockets> listen(const daemon::host_and_port& wanted, const std::filesystem::path& file,
+                                      daemon::passed_sockets& inherited, event_log& log) {
+  const node::processes::state_file choice{file, node::envelope::bare_form::text};
   const auto stored = choice.load(log);
   if (!stored) return fail(stored.error());
   const auto before = parse_port_choice(std::string{stored->content.begin(), stored->content.end()});
@@ -31,4 +31,4 @@ result<net::listening_sockets> listen(const config::host_and_port& wanted, const
   return opened;
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -11,7 +11,7 @@
 #include "muster/grid/node/processes/account.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 struct own_servers::registration {
   locator::encoding version{};
@@ -31,23 +31,23 @@ ice_answer exception_of(locator::encoding version, locator_exception exception) 
   return answer_of(reply_status::user_exception, locator::exception_reply(version, exception));
 }
 
-bool is_named(const descriptor::adapter_plan& adapter, std::string_view id) {
+bool is_named(const catalog::descriptor::adapter_plan& adapter, std::string_view id) {
   return adapter.id == id || adapter.replica_group == id;
 }
 
-bool has_group(const std::vector<grid_node::own_server>& servers, std::string_view id) {
+bool has_group(const std::vector<node::own_server>& servers, std::string_view id) {
   return std::ranges::any_of(servers, [&](const auto& server) {
-    return std::ranges::count(server.plan->adapters, id, &descriptor::adapter_plan::replica_group) != 0;
+    return std::ranges::count(server.plan->adapters, id, &catalog::descriptor::adapter_plan::replica_group) != 0;
   });
 }
 
 /// The proxy of an active adapter with this id or group, or the null proxy. Prefers a server that passes its check.
-catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& servers, std::string_view id,
+catalog::encoded_proxy active_proxy(const std::vector<node::own_server>& servers, std::string_view id,
                                     locator::encoding version) {
   catalog::encoded_proxy found;
   for (const auto& [plan, status] : servers) {
     for (const auto& adapter : plan->adapters) {
-      const auto active = std::ranges::find(status.adapters, adapter.id, &node_protocol::active_adapter::id);
+      const auto active = std::ranges::find(status.adapters, adapter.id, &node::protocol::active_adapter::id);
       if (!status.is_enabled || !is_named(adapter, id) || active == status.adapters.end()) continue;
       if (!locator::supports_encoding(active->proxy.view(), version)) continue;
       found = active->proxy;
@@ -57,26 +57,25 @@ catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& se
   return found;
 }
 
-os::local_connection connection_of(const call_pointer& call) {
+node::processes::local_connection connection_of(const call_pointer& call) {
   const auto& caller = *call->caller;
-  return {os::to_ip_address(caller.endpoint.address()).octets, caller.endpoint.port(), caller.called.port(),
-          os::to_ip_address(caller.called.address()).octets};
+  return {daemon::to_ip_address(caller.endpoint.address()).octets, caller.endpoint.port(), caller.called.port(),
+          daemon::to_ip_address(caller.called.address()).octets};
 }
 
-caller_relation relation_of(const os::local_connection& connection, int server_pid) {
+caller_relation relation_of(const node::processes::local_connection& connection, int server_pid) {
   if (server_pid == 0) return caller_relation::unknown;
-  if (os::belongs_to_server(connection, server_pid)) return caller_relation::own;
+  if (node::processes::belongs_to_server(connection, server_pid)) return caller_relation::own;
   // Check whether the server has exited only after `belongs_to_server`. An exit during that call makes it miss the
   // server's child processes, so the result is then `unknown` rather than `foreign`.
-  const auto process = os::read_process(server_pid);
+  const auto process = node::processes::read_process(server_pid);
   return process && !process->has_ended ? caller_relation::foreign : caller_relation::unknown;
 }
 
 }  // namespace
 
-void own_servers::find(const std::string& adapter_or_group,
-                       std::function<void(std::vector<grid_node::own_server>)> done) {
-  node_.read([inbox = inbox_, adapter_or_group, done = std::move(done)](const grid_node::node& node) {
+void own_servers::find(const std::string& adapter_or_group, std::function<void(std::vector<node::own_server>)> done) {
+  node_.read([inbox = inbox_, adapter_or_group, done = std::move(done)](const node::node& node) {
     inbox->post([done, found = node.servers_with(adapter_or_group)] { done(found); });
   });
 }
@@ -85,7 +84,7 @@ void own_servers::locate(const call_pointer& call, search how, const std::functi
   const auto request = locator::read_string(call->request.params);
   if (!request || request->params.empty()) return otherwise();
   const std::string id{request->params};
-  find(id, [=, this, version = request->version](const std::vector<grid_node::own_server>& servers) {
+  find(id, [=, this, version = request->version](const std::vector<node::own_server>& servers) {
     if (how == search::active_adapter && has_group(servers, id)) return otherwise();
     if (const auto proxy = active_proxy(servers, id, version); !proxy.is_null()) {
       ice_answer answer;
@@ -97,7 +96,7 @@ void own_servers::locate(const call_pointer& call, search how, const std::functi
     if (how != search::with_activation || startable == servers.end()) return otherwise();
     const auto adapter =
         std::ranges::find_if(startable->plan->adapters, [&](const auto& one) { return is_named(one, id); });
-    node_.command(node_protocol::activate_adapter{startable->status.id, adapter->id},
+    node_.command(node::protocol::activate_adapter{startable->status.id, adapter->id},
                   [=, this, inbox = inbox_](const result<void>&) {
                     inbox->post([=, this] { locate(call, search::active_member, otherwise); });
                   });
@@ -111,15 +110,13 @@ void own_servers::relay(const call_pointer& call, const ice_answer& answer, cons
   if (!request || !found || !catalog::endpoints_text(found->params.view()).contains(advertised)) {
     return call->answer(answer);
   }
-  find(std::string{request->params},
-       [=, version = request->version](const std::vector<grid_node::own_server>& servers) {
-         std::vector<node_protocol::active_adapter> own;
-         for (const auto& server : servers) own.append_range(server.status.adapters);
-         ice_answer local;
-         locator::append_proxy_reply(version, grid_node::with_local_hosts(found->params, advertised, own).content(),
-                                     local.body);
-         call->answer(local);
-       });
+  find(std::string{request->params}, [=, version = request->version](const std::vector<node::own_server>& servers) {
+    std::vector<node::protocol::active_adapter> own;
+    for (const auto& server : servers) own.append_range(server.status.adapters);
+    ice_answer local;
+    locator::append_proxy_reply(version, node::with_local_hosts(found->params, advertised, own).content(), local.body);
+    call->answer(local);
+  });
 }
 
 void own_servers::take_registration(const call_pointer& call, const std::function<void()>& otherwise) {
@@ -135,7 +132,7 @@ void own_servers::take_registration(const call_pointer& call, const std::functio
 
 void own_servers::find_owner(const call_pointer& call, const registration& wanted,
                              const std::function<void()>& otherwise) {
-  const auto decide = [=, this](const std::optional<grid_node::own_server>& owner) {
+  const auto decide = [=, this](const std::optional<node::own_server>& owner) {
     if (owner && needs_no_check(call)) return carry_out(call, wanted, owner->status.id);
     if (owner) return check_caller(call, wanted, *owner);
     if (!uses_tls_) return otherwise();
@@ -144,10 +141,10 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
                        "deployed needs a certificate, and must register at the replicas' locator",
                        wanted.id));
   };
-  node_.read([inbox = inbox_, wanted, decide](const grid_node::node& node) {
+  node_.read([inbox = inbox_, wanted, decide](const node::node& node) {
     auto owner = wanted.is_process ? node.find_server(wanted.id) : std::nullopt;
-    for (auto& server : wanted.is_process ? std::vector<grid_node::own_server>{} : node.servers_with(wanted.id)) {
-      if (std::ranges::count(server.plan->adapters, wanted.id, &descriptor::adapter_plan::id) != 0) {
+    for (auto& server : wanted.is_process ? std::vector<node::own_server>{} : node.servers_with(wanted.id)) {
+      if (std::ranges::count(server.plan->adapters, wanted.id, &catalog::descriptor::adapter_plan::id) != 0) {
         owner = std::move(server);
       }
     }
@@ -157,13 +154,12 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
 
 bool own_servers::needs_no_check(const call_pointer& call) const {
   if (uses_tls_) return false;
-  const auto user = os::owner_of(connection_of(call));
-  return user == uid_t{0} || user == os::own_user_id();
+  const auto user = node::processes::owner_of(connection_of(call));
+  return user == uid_t{0} || user == node::processes::own_user_id();
 }
 
-void own_servers::check_caller(const call_pointer& call, const registration& wanted,
-                               const grid_node::own_server& owner) {
-  using node_protocol::server_state;
+void own_servers::check_caller(const call_pointer& call, const registration& wanted, const node::own_server& owner) {
+  using node::protocol::server_state;
   const bool should_run = owner.status.state == server_state::activating || owner.status.state == server_state::active;
   const auto decide = [=, this, server = owner.status.id](caller_relation relation) {
     if (relation == caller_relation::own) return carry_out(call, wanted, server);
@@ -215,10 +211,10 @@ void own_servers::carry_out(const call_pointer& call, const registration& wanted
     refuse(call, wanted, outcome.error().message, exception_of(wanted.version, exception));
   };
   const auto done = [inbox = inbox_, finish](const result<void>& outcome) { inbox->post([=] { finish(outcome); }); };
-  if (wanted.is_process) return node_.command(node_protocol::register_process{server, wanted.proxy}, done);
-  const node_protocol::register_adapter command{server, wanted.id, wanted.proxy};
+  if (wanted.is_process) return node_.command(node::protocol::register_process{server, wanted.proxy}, done);
+  const node::protocol::register_adapter command{server, wanted.id, wanted.proxy};
   if (wanted.group.empty()) return node_.command(command, done);
-  find(wanted.group, [=, this](const std::vector<grid_node::own_server>& members) {
+  find(wanted.group, [=, this](const std::vector<node::own_server>& members) {
     for (const auto& member : members) {
       for (const auto& adapter : member.plan->adapters) {
         if (adapter.id == wanted.id && adapter.replica_group == wanted.group) return node_.command(command, done);
@@ -243,4 +239,4 @@ void own_servers::refuse(const call_pointer& call, const registration& wanted, c
   call->answer(exception.value_or(ice_answer::failure(reason)));
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

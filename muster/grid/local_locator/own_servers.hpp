@@ -12,7 +12,7 @@
 #include "muster/grid/node/processes/listening_process.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 /// Answers the requests that concern the node's own servers, and needs no replica for that. Only the port's thread may
 /// call it, and the callbacks run there.
@@ -28,7 +28,7 @@ class own_servers {
 
   /// Only a server's own processes may register its adapters. That check runs on `slow_work`. Unless `uses_tls` is set,
   /// root and the node's user pass it too.
-  own_servers(node_access node, bool uses_tls, std::shared_ptr<os::loop_inbox> inbox, os::strand& slow_work,
+  own_servers(node_access node, bool uses_tls, std::shared_ptr<daemon::loop_inbox> inbox, os::strand& slow_work,
               event_log& log)
       : node_{std::move(node)}, uses_tls_{uses_tls}, inbox_{std::move(inbox)}, slow_work_{slow_work}, log_{log} {}
 
@@ -49,10 +49,10 @@ class own_servers {
     std::function<void(caller_relation)> done;
   };
 
-  void find(const std::string& adapter_or_group, std::function<void(std::vector<grid_node::own_server>)> done);
+  void find(const std::string& adapter_or_group, std::function<void(std::vector<node::own_server>)> done);
   void find_owner(const call_pointer& call, const registration& wanted, const std::function<void()>& otherwise);
   [[nodiscard]] bool needs_no_check(const call_pointer& call) const;
-  void check_caller(const call_pointer& call, const registration& wanted, const grid_node::own_server& owner);
+  void check_caller(const call_pointer& call, const registration& wanted, const node::own_server& owner);
   void continue_checks();
   void carry_out(const call_pointer& call, const registration& wanted, const std::string& server);
   void refuse(const call_pointer& call, const registration& wanted, const std::string& reason,
@@ -60,11 +60,11 @@ class own_servers {
 
   const node_access node_;
   const bool uses_tls_;
-  const std::shared_ptr<os::loop_inbox> inbox_;
+  const std::shared_ptr<daemon::loop_inbox> inbox_;
   os::strand& slow_work_;
   event_log& log_;
   std::deque<caller_check> checks_;  ///< only the first one is running on `slow_work_`
   instant next_log_at_{};
 };
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 /// The port that the local locator has chosen because its configured port was taken, or was 0. It is saved in the file
 /// `locator-port`.
@@ -28,4 +28,4 @@ struct port_choice {
   return out;
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

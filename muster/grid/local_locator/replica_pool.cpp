@@ -10,7 +10,7 @@
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 namespace {
 
 using std::chrono::milliseconds;
@@ -31,7 +31,7 @@ constexpr duration start_wait_max = seconds{6};
 
 std::shared_ptr<Ice::ObjectPrx> without_tls(const std::shared_ptr<Ice::ObjectPrx>& registry) {
   auto endpoints = registry ? registry->ice_getEndpoints() : Ice::EndpointSeq{};
-  std::erase_if(endpoints, ice::is_secure);
+  std::erase_if(endpoints, muster::ice::is_secure);
   if (endpoints.empty()) return nullptr;
   // Try the endpoints in order, because the replica that has just answered lists its own endpoints first.
   return registry->ice_endpoints(endpoints)->ice_endpointSelection(Ice::EndpointSelectionType::Ordered);
@@ -39,7 +39,8 @@ std::shared_ptr<Ice::ObjectPrx> without_tls(const std::shared_ptr<Ice::ObjectPrx
 
 }  // namespace
 
-replica_pool::replica_pool(boost::asio::io_context& context, std::shared_ptr<os::loop_inbox> inbox, ports dependencies)
+replica_pool::replica_pool(boost::asio::io_context& context, std::shared_ptr<daemon::loop_inbox> inbox,
+                           ports dependencies)
     : inbox_{std::move(inbox)}, ports_{std::move(dependencies)}, started_at_{os::now()}, timer_{context} {}
 
 void replica_pool::pass_on(const call_pointer& call) {
@@ -134,7 +135,7 @@ void replica_pool::send(const job_pointer& open, const replica_pointer& target) 
     auto context = request.context;
     if (request.operation == "getLocalRegistry") context[ice::registry_alias] = "1";
     object.ice_invokeAsync(
-        request.operation, request.mode, ice::to_range(request.params),
+        request.operation, request.mode, muster::ice::to_range(request.params),
         [finish](bool is_ok, std::pair<const Ice::Byte*, const Ice::Byte*> body) {
           finish({is_ok ? reply_status::ok : reply_status::user_exception, {body.first, body.second}});
         },
@@ -145,7 +146,7 @@ void replica_pool::send(const job_pointer& open, const replica_pointer& target) 
   // Registrations go to a different port of the replica than lookups. So treat a failure as a refusal of this request,
   // and do not mark the replica as unreachable.
   const auto on_refusal = [on_failure](const std::exception_ptr& failure) {
-    on_failure(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, ice::to_text(failure)}));
+    on_failure(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, muster::ice::to_text(failure)}));
   };
   const auto on_connected = [=, inbox = inbox_](const ice::peer_outcome& outcome) {
     if (!outcome) return on_refusal(outcome.error().attempts.front().cause);
@@ -214,4 +215,4 @@ void replica_pool::ping(const replica_pointer& target, instant now) {
                       });
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

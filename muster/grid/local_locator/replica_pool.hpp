@@ -11,7 +11,7 @@
 #include "muster/grid/daemon/http/loop_inbox.hpp"
 #include "muster/grid/local_locator/ice_port.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 /// Passes requests to the first replica that answers. Only the thread that runs the context may call it.
 ///
@@ -30,7 +30,7 @@ class replica_pool {
     std::function<void(const call_pointer&, bool is_last)> on_alone;
   };
 
-  replica_pool(boost::asio::io_context& context, std::shared_ptr<os::loop_inbox> inbox, ports dependencies);
+  replica_pool(boost::asio::io_context& context, std::shared_ptr<daemon::loop_inbox> inbox, ports dependencies);
 
   /// Forwards a request to a replica. Its target must be `Locator`, `Query` or `LocatorRegistry`. `LocatorRegistry` is
   /// never called over TLS, because the caller would then act with the node's certificate.
@@ -64,7 +64,7 @@ class replica_pool {
   void handle_failure(const job_pointer& open, const replica_pointer& target, const std::exception_ptr& failure);
   void ping(const replica_pointer& target, instant now);
 
-  const std::shared_ptr<os::loop_inbox> inbox_;
+  const std::shared_ptr<daemon::loop_inbox> inbox_;
   const ports ports_;
   const instant started_at_;
   std::vector<replica_pointer> replicas_;
@@ -74,4 +74,4 @@ class replica_pool {
   bool is_ticking_{false};
 };
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

@@ -19,7 +19,7 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 namespace {
 
 constexpr duration answers_save_interval = std::chrono::seconds{10};
@@ -52,11 +52,11 @@ class threaded_server final : public server {
   threaded_server(options settings, event_log& log)
       : options_{std::move(settings)}, log_{log}, answers_{load(answers_file_)}, own_objects_{load(objects_file_)} {}
   ~threaded_server() override {
-    os::passed_sockets unused;
+    daemon::passed_sockets unused;
     threaded_server::stop(unused);
   }
 
-  result<void> open(os::passed_sockets& inherited) {
+  result<void> open(daemon::passed_sockets& inherited) {
     auto opened = listen(options_.wanted, options_.directory / "locator-port", inherited, log_);
     if (!opened) return fail(opened.error());
     const auto& host = options_.wanted.host;
@@ -90,7 +90,7 @@ class threaded_server final : public server {
     });
   }
 
-  void stop(os::passed_sockets& out) override {
+  void stop(daemon::passed_sockets& out) override {
     if (!port_ || has_stopped_.exchange(true)) return;
     if (!thread_.joinable()) {
       inbox_->close();
@@ -109,13 +109,13 @@ class threaded_server final : public server {
 
  private:
   /// Loads a cache file. If the node belongs to no grid, the file is left over from a former grid, and is removed.
-  [[nodiscard]] envelope::opened load(const os::state_file& file) const {
+  [[nodiscard]] node::envelope::opened load(const node::processes::state_file& file) const {
     if (database_.is_none()) file.remove();
-    return file.load(log_).value_or(envelope::opened{});
+    return file.load(log_).value_or(node::envelope::opened{});
   }
 
   /// Saves the table if it has changed. Ignores write errors, because the cached answers are only a fallback.
-  void save(answer_table& table, const os::state_file& file) {
+  void save(answer_table& table, const node::processes::state_file& file) {
     if (table.has_changed()) slow_work_.post([&file, content = table.encode()] { (void)file.save(content); });
   }
 
@@ -147,7 +147,8 @@ class threaded_server final : public server {
       if (ice_answer answer; types->answer(request.operation, request.params, answer.body)) return call->answer(answer);
       if (const auto name = own_object_for(request); !name.empty()) return answer_with_own(*call, name);
     } catch (const Ice::LocalException&) {
-      return call->answer(ice_answer::failure(ice::to_text(std::current_exception()), reply_status::local_exception));
+      return call->answer(
+          ice_answer::failure(muster::ice::to_text(std::current_exception()), reply_status::local_exception));
     }
     if (request.target.name == "Locator" || request.target.name == "Query") return look_up(call);
     const bool registers =
@@ -263,16 +264,16 @@ class threaded_server final : public server {
   std::string proxy_;
   catalog::encoded_proxy own_proxy_;
   uuid database_{options_.grid()->database};  ///< the database from which `answers_` came
-  const os::state_file answers_file_{.path = options_.directory / "locator-answers",
-                                     .database = [this] { return options_.grid()->database; }};
+  const node::processes::state_file answers_file_{.path = options_.directory / "locator-answers",
+                                                  .database = [this] { return options_.grid()->database; }};
   /// Caches the well-known objects of this node's servers. Unlike `answers_file_`, it stays valid if the node joins a
   /// new grid, because the servers may keep their objects there.
-  const os::state_file objects_file_{options_.directory / "locator-objects"};
+  const node::processes::state_file objects_file_{options_.directory / "locator-objects"};
   answer_table answers_;
   answer_table own_objects_;
   std::atomic<bool> has_stopped_{false};
   boost::asio::io_context context_{1};
-  const std::shared_ptr<os::loop_inbox> inbox_{std::make_shared<os::loop_inbox>(context_)};
+  const std::shared_ptr<daemon::loop_inbox> inbox_{std::make_shared<daemon::loop_inbox>(context_)};
   boost::asio::steady_timer timer_{context_};
   os::strand slow_work_{{.name = "local locator"}};
   std::optional<ice_port> port_;
@@ -283,10 +284,11 @@ class threaded_server final : public server {
 
 }  // namespace
 
-result<std::unique_ptr<server>> server::open(const options& settings, os::passed_sockets& inherited, event_log& log) {
+result<std::unique_ptr<server>> server::open(const options& settings, daemon::passed_sockets& inherited,
+                                             event_log& log) {
   auto out = std::make_unique<threaded_server>(settings, log);
   if (auto opened = out->open(inherited); !opened) return fail(opened.error());
   return out;
 }
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

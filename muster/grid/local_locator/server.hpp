@@ -10,21 +10,21 @@
 #include "muster/grid/daemon/passed_sockets.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/local_locator/node_access.hpp"
-#include "muster/grid/node/grid_view.hpp"
+#include "muster/grid/node/replicas/grid_view.hpp"
 
-namespace muster::local_locator {
+namespace muster::grid::local_locator {
 
 /// A node's locator for the programs on its machine: `Locator`, `LocatorRegistry`, `Query` and `Ice/LocatorFinder`, on
 /// loopback and without TLS. It has two threads of its own. See docs/reference/ice.md.
 class server {
  public:
   struct options {
-    config::host_and_port wanted{};
+    daemon::host_and_port wanted{};
     std::string instance_name{};
     std::filesystem::path directory{};  ///< for `locator-port`, `locator-answers` and `locator-objects`
     bool checks_callers{false};         ///< verify which process registers an adapter; set if the grid uses TLS
-    std::string advertised_address{};   ///< see `grid_node::options::advertised_address`
-    std::function<std::shared_ptr<const grid_node::grid_view>()> grid{};  ///< any thread may call it
+    std::string advertised_address{};   ///< see `node::options::advertised_address`
+    std::function<std::shared_ptr<const node::grid_view>()> grid{};  ///< any thread may call it
   };
   struct ports {
     node_access node;
@@ -33,7 +33,7 @@ class server {
   };
 
   /// Opens the port, or another one if it is taken. Connections wait until `start`.
-  [[nodiscard]] static result<std::unique_ptr<server>> open(const options& settings, os::passed_sockets& inherited,
+  [[nodiscard]] static result<std::unique_ptr<server>> open(const options& settings, daemon::passed_sockets& inherited,
                                                             event_log& log);
   server(const server&) = delete;
   server& operator=(const server&) = delete;
@@ -46,10 +46,10 @@ class server {
   virtual void note_objects(std::vector<catalog::encoded_proxy> objects) = 0;
   /// Stops the threads, and adds the listening socket to `out`. Call it before the communicator is destroyed. Later
   /// calls do nothing.
-  virtual void stop(os::passed_sockets& out) = 0;
+  virtual void stop(daemon::passed_sockets& out) = 0;
 
  protected:
   server() = default;
 };
 
-}  // namespace muster::local_locator
+}  // namespace muster::grid::local_locator

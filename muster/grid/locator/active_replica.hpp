@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/encoded_proxy.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The endpoints of an active registry replica. The proxies of the replica's well-known objects, such as its locator,
 /// are built from them. Each field of type `encoded_proxy` is a direct proxy with the published endpoints of one object
@@ -23,4 +23,4 @@ struct active_replica {
   friend bool operator==(const active_replica&, const active_replica&) = default;
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -2,9 +2,9 @@
 
 #include <limits>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
-startability activity::startability_of(const descriptor::adapter_entry& adapter) const noexcept {
+startability activity::startability_of(const catalog::descriptor::adapter_entry& adapter) const noexcept {
   const auto* node = nodes.find(adapter.node);
   if (node == nullptr) return startability::none;
   if (node->presence == node_presence::awaited) return startability::awaited;
@@ -15,7 +15,7 @@ startability activity::startability_of(const descriptor::adapter_entry& adapter)
              : server->startability;
 }
 
-float activity::load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept {
+float activity::load_of(const catalog::descriptor::adapter_entry& adapter, std::size_t sample) const noexcept {
   const auto* node = nodes.find(adapter.node);
   const auto* server = servers.find(adapter.server);
   if (node == nullptr || server == nullptr || node->presence != node_presence::responsive) {
@@ -24,4 +24,4 @@ float activity::load_of(const descriptor::adapter_entry& adapter, std::size_t sa
   return node->load[sample] < 0 ? assumed_load : node->load[sample] * server->load_factor;
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -11,7 +11,7 @@
 
 #include "muster/grid/catalog/replica_group.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// Whether an inactive object adapter can become active, so that a locate request for it can be answered.
 enum class startability : std::uint8_t {
@@ -78,12 +78,12 @@ struct activity {
     return !failing_adapters.empty() && failing_adapters.find(adapter) != nullptr;
   }
 
-  [[nodiscard]] startability startability_of(const descriptor::adapter_entry& adapter) const noexcept;
+  [[nodiscard]] startability startability_of(const catalog::descriptor::adapter_entry& adapter) const noexcept;
 
   /// The load of the adapter's node, multiplied by the server's load factor. `sample` is an index into
   /// `node_activity::load`. Returns infinity unless the node is responsive and has reported the server. Returns
   /// `assumed_load` if the node cannot measure its load.
-  [[nodiscard]] float load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept;
+  [[nodiscard]] float load_of(const catalog::descriptor::adapter_entry& adapter, std::size_t sample) const noexcept;
 };
 
 /// The load that Ice 3.7 assumes if the real load is unknown.
@@ -100,4 +100,4 @@ struct activation_candidates {
   }
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

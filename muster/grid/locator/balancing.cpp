@@ -1,59 +1,85 @@
 #include "muster/grid/locator/balancing.hpp"
 
 #include <algorithm>
+#include <limits>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
 #include "muster/grid/catalog/hash.hpp"
-#include "muster/grid/locator/key_order.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
-using descriptor::load_balancing;
+using catalog::descriptor::load_balancing;
+using member_ptr = const catalog::deployed_adapter*;
+
+constexpr auto all_members = std::numeric_limits<std::size_t>::max();
 
 struct candidate {
-  const descriptor::adapter_entry* adapter{};
+  member_ptr member{};
   catalog::proxy_view proxy{};  // null unless the adapter is active
-  bool starts_soon{false};
   float load{0};
   std::uint64_t tie_breaker{0};  // random; decides between equal loads
 
-  [[nodiscard]] std::string_view id() const noexcept { return adapter->id; }
+  [[nodiscard]] std::string_view id() const noexcept { return member->id(); }
+  [[nodiscard]] bool is_active() const noexcept { return !proxy.is_null(); }
 };
 
 using candidates = boost::container::small_vector<candidate, 8>;
 
 struct usable_members {
-  candidates preferred;
+  candidates preferred;  // each one is active or starts soon
   candidates last_resort;
+  std::size_t examined_count{0};
 };
 
-usable_members usable_members_of(const catalog::replica_group& group, const activity& activity, encoding requested) {
+struct member_search {
+  const catalog::replica_group& group;
+  const locator::activity& activity;
+  encoding requested;
+  // If this many active members are the first of the preferred ones, the search ends. No other can be in the answer.
+  std::size_t sufficient_count{all_members};
+};
+
+// Collects the usable members in the order `member_at(0)`, `member_at(1)` and so on.
+template <typename MemberAt>
+usable_members collect(const member_search& search, const MemberAt& member_at) {
+  const auto& activity = search.activity;
   usable_members members;
-  for (const auto& member : group.deployed_members) {
-    const auto& adapter = member.entry;
-    if (const auto* active = activity.adapters.find(adapter.id)) {
+  bool are_all_active = true;
+  while (members.examined_count < search.group.in_id_order.size()) {
+    const member_ptr member = member_at(members.examined_count++);
+    if (const auto* active = activity.adapters.find(member->id())) {
       const auto proxy = catalog::trusted_view(active->proxy());
-      if (proxy.is_null() || !supports_encoding(proxy, requested)) continue;
-      const auto* node = activity.nodes.find(adapter.node);
+      if (proxy.is_null() || !supports_encoding(proxy, search.requested)) continue;
+      const auto* node = activity.nodes.find(member->entry.node);
       const bool is_silent = node != nullptr && node->presence == node_presence::silent;
-      (is_silent || activity.is_failing(adapter.id) ? members.last_resort : members.preferred)
-          .push_back({&adapter, proxy});
-    } else if (const auto start = activity.startability_of(adapter); start == startability::last_resort) {
-      members.last_resort.push_back({&adapter});
-    } else if (start != startability::none) {
-      members.preferred.push_back({.adapter = &adapter, .starts_soon = starts_soon(start)});
+      (is_silent || activity.is_failing(member->id()) ? members.last_resort : members.preferred)
+          .push_back({member, proxy});
+      if (are_all_active && members.preferred.size() == search.sufficient_count) break;
+    } else if (const auto start = activity.startability_of(member->entry); start == startability::last_resort) {
+      members.last_resort.push_back({member});
+    } else if (starts_soon(start)) {
+      members.preferred.push_back({member});
+      are_all_active = false;
     }
   }
   return members;
 }
 
+// Collects the members in the order of `sorted`. It begins at the index `first`, and wraps around.
+template <typename SortedMembers>
+usable_members collect_from(const member_search& search, const SortedMembers& sorted, std::size_t first = 0) {
+  return collect(
+      search, [&](std::size_t i) { return sorted.begin()[static_cast<std::ptrdiff_t>((first + i) % sorted.size())]; });
+}
+
 // Returns the settings of a replica group. If adapters name the group but no application defines it yet, returns
 // defaults with `n_replicas = 0`, so that a reply contains all members.
-const descriptor::replica_group_entry& settings_of(const catalog::replica_group& group) {
+const catalog::descriptor::replica_group_entry& settings_of(const catalog::replica_group& group) {
   static const auto undeployed_settings = [] {
-    descriptor::replica_group_entry settings;
+    catalog::descriptor::replica_group_entry settings;
     settings.n_replicas = 0;
     return settings;
   }();
@@ -65,86 +91,79 @@ std::size_t load_index_of(std::string_view minutes) noexcept {
   return minutes == "5" ? 1 : 0;
 }
 
-bool has_lower_id(const candidate& left, const candidate& right) {
-  return key_less(std::string_view{left.adapter->id}, std::string_view{right.adapter->id});
-}
-
-bool has_precedence(const candidate& left, const candidate& right) {
-  if (left.adapter->priority == right.adapter->priority) return has_lower_id(left, right);
-  return left.adapter->priority < right.adapter->priority;
-}
-
 std::uint32_t member_hash(std::string_view id) noexcept { return static_cast<std::uint32_t>(catalog::hash_bytes(id)); }
 
-// Returns the index of the member that follows `last` in `list`, which is sorted by id. Round robin uses this instead
-// of a request counter, which would skip or repeat members whenever the list grows or shrinks.
-std::size_t position_after(round_robin_turn last, const candidates& list, const catalog::replica_group& group) {
-  const std::size_t position = last.position;
-  if (position < list.size() && member_hash(list[position].id()) == last.member) return (position + 1) % list.size();
-  for (const auto& member : group.deployed_members) {
-    if (member_hash(member.entry.id) != last.member) continue;
-    const auto next = std::upper_bound(list.begin(), list.end(), candidate{&member.entry}, has_lower_id);
-    return static_cast<std::size_t>(next - list.begin()) % list.size();
+// Returns the index of the member that follows `last` in `group.in_id_order`, or the group's size for the first member.
+// Round robin uses this instead of a request counter, which would skip or repeat members whenever some come or go.
+std::size_t position_after(round_robin_turn last, const catalog::replica_group& group) {
+  const auto hashes = group.in_id_order | std::views::transform([](member_ptr one) { return member_hash(one->id()); });
+  if (last.position < hashes.size() && hashes[last.position] == last.member) return last.position + 1U;
+  if (const auto moved = std::ranges::find(hashes, last.member); moved != hashes.end()) {
+    return static_cast<std::size_t>(moved - hashes.begin()) + 1;
   }
   // An update has removed the last chosen member, so continue with its recorded successor. If that is gone too, start
   // again at the first member, as IceGrid does after a group was empty.
-  const auto successor = std::find_if(list.begin(), list.end(), [&](const candidate& member) {
-    return static_cast<std::uint16_t>(member_hash(member.id())) == last.successor;
-  });
-  return static_cast<std::size_t>(successor - list.begin()) % list.size();
+  const auto low_bits = [](std::uint32_t hash) { return static_cast<std::uint16_t>(hash); };
+  return static_cast<std::size_t>(std::ranges::find(hashes, last.successor, low_bits) - hashes.begin());
 }
 
-// Chooses the next member of `list`, records the choice in `last_turn`, and returns the member's index.
-std::size_t take_turn(std::atomic<round_robin_turn>& last_turn, const candidates& list,
-                      const catalog::replica_group& group) {
+// Collects the members that follow `last_turn`, and records the first of them as the new last turn.
+usable_members take_turn(member_search search, std::atomic<round_robin_turn>& last_turn) {
+  const auto& sorted = search.group.in_id_order;
+  search.sufficient_count = std::max(search.sufficient_count, 2UZ);  // the turn also records the successor
   auto last = last_turn.load(std::memory_order_relaxed);
   while (true) {
-    const auto position = position_after(last, list, group);
-    const round_robin_turn next{member_hash(list[position].id()), static_cast<std::uint16_t>(position),
-                                static_cast<std::uint16_t>(member_hash(list[(position + 1) % list.size()].id()))};
-    if (last_turn.compare_exchange_weak(last, next, std::memory_order_relaxed)) return position;
+    auto members = collect_from(search, sorted, position_after(last, search.group));
+    const auto& list = members.preferred.empty() ? members.last_resort : members.preferred;
+    if (list.empty()) return members;
+    const round_robin_turn next{member_hash(list[0].id()),
+                                static_cast<std::uint16_t>(sorted.find(list[0].member) - sorted.begin()),
+                                static_cast<std::uint16_t>(member_hash(list[1 % list.size()].id()))};
+    if (last_turn.compare_exchange_strong(last, next, std::memory_order_relaxed)) return members;
   }
 }
 
-void order_in_turn(candidates& list, const catalog::replica_group& group, round_robin_counters* counters,
-                   prng& random) {
-  std::sort(list.begin(), list.end(), has_lower_id);
-  auto* last_turn = counters != nullptr ? counters->last_turn_of(group.id()) : nullptr;
-  const std::size_t first = last_turn != nullptr ? take_turn(*last_turn, list, group) : random.below(list.size());
-  std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(first), list.end());
-}
-
-void order_by_policy(candidates& list, const catalog::replica_group& group, const activity& activity,
-                     round_robin_counters* counters, prng& random) {
-  if (list.empty()) return;
-  const auto& settings = settings_of(group);
-  switch (settings.policy) {
-    case load_balancing::random:
-      for (std::size_t remaining = list.size(); remaining > 1; --remaining) {
-        std::swap(list[remaining - 1], list[random.below(remaining)]);
-      }
-      return;
-    case load_balancing::adaptive:
-      for (auto& member : list) {
-        member.load = activity.load_of(*member.adapter, load_index_of(settings.load_sample));
-        member.tie_breaker = random();
-      }
-      std::sort(list.begin(), list.end(), [](const candidate& left, const candidate& right) {
-        return std::tie(left.load, left.tie_breaker) < std::tie(right.load, right.tie_breaker);
-      });
-      return;
-    case load_balancing::round_robin: order_in_turn(list, group, counters, random); return;
-    case load_balancing::ordered: std::sort(list.begin(), list.end(), has_precedence); return;
+usable_members collect_in_turn(member_search search, round_robin_counters* counters, prng& random) {
+  auto* last_turn = counters != nullptr ? counters->last_turn_of(search.group.id()) : nullptr;
+  if (last_turn != nullptr) return take_turn(search, *last_turn);
+  search.sufficient_count = all_members;
+  auto members = collect_from(search, search.group.in_id_order);
+  for (auto* list : {&members.preferred, &members.last_resort}) {
+    if (!list->empty()) std::ranges::rotate(*list, list->nth(random.below(list->size())));
   }
-}
-
-usable_members ordered_members_of(const catalog::replica_group& group, const activity& activity, encoding requested,
-                                  round_robin_counters* counters, prng& random) {
-  auto members = usable_members_of(group, activity, requested);
-  order_by_policy(members.preferred, group, activity, counters, random);
-  // Pass the round-robin counters only if there was no preferred member, so that one request advances them only once.
-  order_by_policy(members.last_resort, group, activity, members.preferred.empty() ? counters : nullptr, random);
   return members;
+}
+
+// This is a Fisher-Yates shuffle that takes only as many steps as the search needs.
+usable_members collect_at_random(const member_search& search, prng& random) {
+  const auto& sorted = search.group.in_id_order;
+  boost::container::small_vector<member_ptr, 32> order(sorted.begin(), sorted.end());
+  return collect(search,
+                 [&](std::size_t i) { return std::exchange(order[i + random.below(order.size() - i)], order[i]); });
+}
+
+usable_members collect_by_load(member_search search, prng& random) {
+  search.sufficient_count = all_members;
+  auto members = collect_from(search, search.group.in_id_order);
+  const auto sample = load_index_of(settings_of(search.group).load_sample);
+  for (auto* list : {&members.preferred, &members.last_resort}) {
+    for (auto& one : *list) {
+      one.load = search.activity.load_of(one.member->entry, sample);
+      one.tie_breaker = random();
+    }
+    std::ranges::sort(*list, {}, [](const candidate& one) { return std::tuple{one.load, one.tie_breaker}; });
+  }
+  return members;
+}
+
+usable_members collect_by_policy(const member_search& search, round_robin_counters* counters, prng& random) {
+  switch (settings_of(search.group).policy) {
+    case load_balancing::random: return collect_at_random(search, random);
+    case load_balancing::adaptive: return collect_by_load(search, random);
+    case load_balancing::round_robin: return collect_in_turn(search, counters, random);
+    case load_balancing::ordered: break;
+  }
+  return collect_from(search, search.group.in_priority_order);
 }
 
 std::vector<std::string> ids_of(const usable_members& members) {
@@ -162,29 +181,29 @@ selection select_members(const catalog::replica_group& group, const activity& ac
   const auto n_replicas = settings_of(group).n_replicas;
   const auto wanted_count =
       n_replicas == 0 ? group.deployed_members.size() : static_cast<std::size_t>(std::max(n_replicas, 1));
-  auto members = ordered_members_of(group, activity, requested, counters, random);
+  const bool has_preference = !preference.first.empty() || preference.excludes_others;
+  auto members =
+      collect_by_policy({group, activity, requested, has_preference ? all_members : wanted_count}, counters, random);
   selection selected;
+  selected.examined_count = members.examined_count;
   for (auto* list : {&members.preferred, &members.last_resort}) {
     apply_preference(*list, preference);
     if (!selected.proxies.empty()) continue;
     for (const auto& member : *list) {
-      if (!member.proxy.is_null() && selected.proxies.size() < wanted_count) selected.proxies.push_back(member.proxy);
+      if (member.is_active() && selected.proxies.size() < wanted_count) selected.proxies.push_back(member.proxy);
     }
   }
 
-  bool waits = selected.proxies.empty();
-  std::size_t remaining = wanted_count;
-  for (const auto& member : members.preferred) {
-    waits |= member.starts_soon;
-    if ((member.starts_soon || !member.proxy.is_null()) && --remaining == 0) break;
+  const auto chosen = members.preferred | std::views::take(wanted_count);
+  if (selected.proxies.empty() || !std::ranges::all_of(chosen, &candidate::is_active)) {
+    selected.to_activate = {ids_of(members), wanted_count};
   }
-  if (waits) selected.to_activate = {ids_of(members), wanted_count};
   return selected;
 }
 
 std::vector<std::string> order_members(const catalog::replica_group& group, const activity& activity,
                                        encoding requested, round_robin_counters& counters, prng& random) {
-  return ids_of(ordered_members_of(group, activity, requested, &counters, random));
+  return ids_of(collect_by_policy({group, activity, requested}, &counters, random));
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

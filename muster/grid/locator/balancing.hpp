@@ -14,7 +14,7 @@
 #include "muster/grid/locator/ice_encoding.hpp"
 #include "muster/grid/locator/round_robin_counters.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// Whether the server of `proxy` supports requests in this encoding.
 [[nodiscard]] inline bool supports_encoding(const catalog::proxy_view& proxy, encoding requested) noexcept {
@@ -27,6 +27,7 @@ struct selection {
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
   /// The candidates for the answer, active or not. Empty unless the request should wait for an inactive member.
   activation_candidates to_activate;
+  std::size_t examined_count{0};  ///< how many members were examined for this selection
 };
 
 /// An order of a replica group's members that overrides its load-balancing policy. It comes from a user's filter, or
@@ -55,6 +56,9 @@ void apply_preference(Members& members, const member_preference& preference) {
 /// or may become active, and takes the first active ones. Members that are failing (`activity::is_failing`), whose node
 /// has missed several pings, or that have `startability::last_resort`, are used only if no other is active. If
 /// `counters` is null or full, round robin begins at a random member.
+///
+/// It stops at the members that it selects. It examines all members only for the adaptive policy, for a `preference`,
+/// for round robin without a counter, or if the request may have to wait.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& activity,
                                        encoding requested, round_robin_counters* counters, prng& random,
                                        const member_preference& preference);
@@ -63,4 +67,4 @@ void apply_preference(Members& members, const member_preference& preference) {
 [[nodiscard]] std::vector<std::string> order_members(const catalog::replica_group& group, const activity& activity,
                                                      encoding requested, round_robin_counters& counters, prng& random);
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -6,7 +6,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/grid/catalog/ice_encoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 using catalog::append;
 using catalog::append_i32;
@@ -35,4 +35,4 @@ inline void end_encapsulation(bytes& out, std::size_t start) {
   for (unsigned i = 0; i < 4; ++i) out[start + i] = static_cast<std::uint8_t>(size >> (8U * i));
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

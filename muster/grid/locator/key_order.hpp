@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/identity.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The order in which IceGrid 3.7 lists the adapters and objects that were registered at run time. Its database sorts
 /// by encoded keys, which begin with the string's length, so "b" comes before "aa". Clients see this order in lists and
@@ -19,4 +19,4 @@ namespace muster::locator {
   return key_less(left.category, right.category);
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

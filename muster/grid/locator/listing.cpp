@@ -9,7 +9,7 @@
 #include "muster/grid/locator/ice_encoding.hpp"
 #include "muster/grid/locator/key_order.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
 
@@ -144,4 +144,4 @@ std::vector<std::string_view> list_adapter_ids(const view& current) {
   return deployed;
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -9,7 +9,7 @@
 #include "muster/grid/locator/pattern.hpp"
 #include "muster/grid/locator/view.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The lists of objects and adapters that `IceGrid::Admin` returns. They include the registry's own objects, such as
 /// its locator. All results point into the given `view` and are valid as long as the view lives.
@@ -47,4 +47,4 @@ struct adapter_entry {
 /// registered at run time, in the order of `key_less`, then the remaining replica groups.
 [[nodiscard]] std::vector<std::string_view> list_adapter_ids(const view& current);
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// A wildcard pattern that an administrator passes to `IceGrid::Admin`, with the meaning that it has in Ice 3.7. An
 /// empty pattern matches everything. The first `*` matches any characters, or none. All other characters, even a second
@@ -29,4 +29,4 @@ class pattern {
   std::string_view suffix_;
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 TEST(pattern, that_is_empty_matches_everything) {
@@ -37,4 +37,4 @@ TEST(pattern, second_star_is_a_literal_character) {
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

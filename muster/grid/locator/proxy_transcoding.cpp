@@ -1,6 +1,6 @@
 #include "muster/grid/locator/proxy_transcoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
 
@@ -125,4 +125,4 @@ result<void> transcode_proxy(ice_reader& in, encoding from, encoding to, bytes& 
   return {};
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

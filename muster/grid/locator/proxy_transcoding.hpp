@@ -4,7 +4,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/locator/ice_encoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// Reads one proxy in encoding `from` from `in`, and appends it to `out` in encoding `to`.
 ///
@@ -16,4 +16,4 @@ namespace muster::locator {
 /// Fails with `corrupt` if the bytes are not a proxy; `out` is then unchanged.
 [[nodiscard]] result<void> transcode_proxy(ice_reader& in, encoding from, encoding to, bytes& out);
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

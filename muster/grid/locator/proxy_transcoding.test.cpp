@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 bytes from_hex(std::string_view hex) {
@@ -165,4 +165,4 @@ RC_GTEST_PROP(proxy_transcoding, survives_any_bytes, (const bytes& input)) {
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -7,7 +7,7 @@
 #include "muster/grid/locator/key_order.hpp"
 #include "muster/grid/locator/listing.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
 
@@ -152,4 +152,4 @@ std::vector<bytes> find_all_replicas(const view& current, const catalog::proxy_v
   return replicas;
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -11,7 +11,7 @@
 #include "muster/grid/locator/requests.hpp"
 #include "muster/grid/locator/view.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The operations of `IceGrid::Query`. Returned proxies point into the given `view`. As in Ice 3.7, the queries by type
 /// leave out the objects of disabled servers. For `findObjectById`, the servant calls `resolver::find_object` instead,
@@ -46,4 +46,4 @@ inline constexpr std::size_t ordered_objects_max = 10'000;
 /// adapter id. Empty for a proxy that is null, unknown or not replicated.
 [[nodiscard]] std::vector<bytes> find_all_replicas(const view& current, const catalog::proxy_view& proxy);
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

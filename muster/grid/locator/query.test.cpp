@@ -10,7 +10,7 @@
 #include "muster/grid/locator/listing.hpp"
 #include "muster/grid/locator/test_views.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 using testing::application;  // takes a name, a replica group's id and policy, and the servers
@@ -168,7 +168,7 @@ TEST(query, for_all_objects_of_a_type_returns_all_even_if_they_are_too_many_to_s
 TEST(query, all_replicas_differ_from_the_given_proxy_only_in_the_adapter_id) {
   view_builder registry;
   registry.adapter("dy10", "G", dummy({1})).adapter("dy2", "G", dummy({})).adapter("alone", "", dummy({3}));
-  descriptor::proxy_options options;
+  catalog::descriptor::proxy_options options;
   options.facet = "f";
   options.mode = catalog::proxy_mode::oneway;
   const auto proxy = catalog::encoded_proxy::indirect({"obj", "c"}, "G", options);
@@ -280,4 +280,4 @@ TEST(listing, of_a_deployed_group_without_members_is_empty_and_not_an_error) {
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

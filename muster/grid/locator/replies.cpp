@@ -6,19 +6,9 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/locator/proxy_transcoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
-
-void append_stored_proxy(encoding version, byte_view proxy, bytes& out) {
-  if (version == encoding::v1_1) {
-    append(out, proxy);
-    return;
-  }
-  ice_reader in{proxy};
-  const bool is_transcoded = transcode_proxy(in, encoding::v1_1, version, out).has_value();
-  MUSTER_INVARIANT(is_transcoded && in.at_end(), "a proxy is checked before it is stored");
-}
 
 constexpr std::array<std::string_view, 5> exception_types{
     "::Ice::ObjectNotFoundException", "::Ice::AdapterNotFoundException", "::Ice::AdapterAlreadyActiveException",
@@ -36,6 +26,16 @@ bytes make_exception(encoding version, std::string_view type) {
 }
 
 }  // namespace
+
+void append_stored_proxy(encoding version, byte_view proxy, bytes& out) {
+  if (version == encoding::v1_1) {
+    append(out, proxy);
+    return;
+  }
+  ice_reader in{proxy};
+  const bool is_transcoded = transcode_proxy(in, encoding::v1_1, version, out).has_value();
+  MUSTER_INVARIANT(is_transcoded && in.at_end(), "a proxy is checked before it is stored");
+}
 
 void append_proxy_reply(encoding version, byte_view proxy, bytes& out) {
   const std::size_t start = begin_encapsulation(out, version);
@@ -72,4 +72,4 @@ byte_view exception_reply(encoding version, locator_exception exception) noexcep
   return replies[static_cast<std::size_t>(version)][static_cast<std::size_t>(exception)];
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -6,7 +6,10 @@
 #include "muster/base/bytes.hpp"
 #include "muster/grid/locator/ice_encoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
+
+/// Appends a well-formed proxy that is in encoding 1.1, and converts it to `version` if necessary.
+void append_stored_proxy(encoding version, byte_view proxy, bytes& out);
 
 /// These functions append a whole reply to `out`, as one encapsulation, which an `Ice::BlobjectArrayAsync` servant can
 /// send as it is. `version` is the encoding of the request. The proxies must be well formed and in encoding 1.1, as the
@@ -33,4 +36,4 @@ enum class locator_exception : std::uint8_t {
 /// The reply that carries `exception`. The caller sends it as an Ice user exception. The bytes have static lifetime.
 [[nodiscard]] byte_view exception_reply(encoding version, locator_exception exception) noexcept;
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/encoded_proxy.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 bytes concat(std::initializer_list<int> head, std::string_view text, std::initializer_list<int> tail = {}) {
@@ -83,4 +83,4 @@ TEST(replies, of_an_operation_that_returns_nothing_are_an_empty_encapsulation) {
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

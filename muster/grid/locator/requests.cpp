@@ -4,7 +4,7 @@
 
 #include "muster/grid/locator/proxy_transcoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
 
@@ -104,4 +104,4 @@ result<request<adapter_registration>> read_replicated_adapter_registration(byte_
   });
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/identity.hpp"
 #include "muster/grid/locator/ice_encoding.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The in-parameters of an operation, and the encoding of its reply. String views point into the bytes of the request.
 template <typename Params>
@@ -64,4 +64,4 @@ struct adapter_registration {
 /// Reads the parameters of `LocatorRegistry::setReplicatedAdapterDirectProxy`.
 [[nodiscard]] result<request<adapter_registration>> read_replicated_adapter_registration(byte_view params);
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 template <typename Write>
@@ -78,7 +78,7 @@ TEST(requests, read_a_registration_and_store_its_proxy_in_encoding_1_1) {
   ASSERT_TRUE(parsed) << parsed.error().message;
   EXPECT_EQ(parsed->params.adapter_id, "adapter");
   EXPECT_EQ(parsed->params.replica_group_id, "group");
-  EXPECT_EQ(parsed->params.proxy.view().encoding, (descriptor::version{1, 0}));
+  EXPECT_EQ(parsed->params.proxy.view().encoding, (catalog::descriptor::version{1, 0}));
   EXPECT_EQ(parsed->params.proxy.view().endpoint_count, 1U);
 
   const bytes unregistration = encapsulate(encoding::v1_1, [&](bytes& out) {
@@ -145,4 +145,4 @@ RC_GTEST_PROP(requests, survive_any_bytes_after_a_valid_header, (bytes content))
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -10,7 +10,7 @@
 #include "muster/grid/locator/ice_encoding.hpp"
 #include "muster/grid/locator/key_order.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
 
@@ -120,7 +120,7 @@ locate_result find_group(const view& current, const catalog::replica_group& grou
   return answer;
 }
 
-locate_result find_deployed(const view& current, const descriptor::adapter_entry& adapter, encoding requested,
+locate_result find_deployed(const view& current, const catalog::descriptor::adapter_entry& adapter, encoding requested,
                             bytes& buffer) {
   if (const auto* active = current.activity.adapters.find(adapter.id)) {
     const proxy_view proxy = catalog::trusted_view(active->proxy());
@@ -186,4 +186,4 @@ std::vector<std::string> resolver::list_members(const view& current, std::string
   return ids;
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

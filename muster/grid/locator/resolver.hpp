@@ -14,7 +14,7 @@
 #include "muster/grid/locator/round_robin_counters.hpp"
 #include "muster/grid/locator/view.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The answer to a locate request. An Ice client reports the status `unavailable` as `NoEndpointException`, and
 /// `unknown` as `NotRegisteredException`.
@@ -79,4 +79,4 @@ class resolver {
   round_robin_counters counters_;
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -15,7 +15,7 @@
 
 #include "muster/grid/locator/test_views.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 using status = locate_result::status_code;
@@ -117,7 +117,7 @@ TEST(find_adapter, merges_the_endpoints_of_all_members_of_a_dynamic_group_shorte
   const auto view = catalog::parse(client.adapter("G").proxy).value();
   EXPECT_EQ(identity_of(client.adapter("G").proxy), "dummy");
   EXPECT_EQ(view.mode, catalog::proxy_mode::twoway);
-  EXPECT_EQ(view.encoding, (descriptor::version{1, 1}));
+  EXPECT_EQ(view.encoding, (catalog::descriptor::version{1, 1}));
 }
 
 TEST(find_adapter, merges_more_endpoints_than_a_size_of_one_byte_can_count) {
@@ -329,6 +329,42 @@ TEST(find_adapter, picks_all_in_random_order_where_n_replicas_is_zero) {
   EXPECT_EQ(orders.size(), 6U);
 }
 
+/// A group "G" with the members m1 to m1000, of which the even ones are active. A higher number has precedence.
+view_builder large_group(std::shared_ptr<IceGrid::LoadBalancingPolicy> balancing) {
+  view_builder registry;
+  std::vector<testing::server> servers;
+  for (int port = 1; port <= 1000; ++port) {
+    servers.push_back({.adapter = "m" + std::to_string(port), .group = "G", .priority = std::to_string(1000 - port)});
+    if (port % 2 == 0) registry.active(servers.back().adapter, dummy({port}));
+  }
+  registry.application(application("app", "G", std::move(balancing), servers));
+  return registry;
+}
+
+TEST(find_adapter, does_not_examine_all_members_of_a_large_group_for_each_request) {
+  for (const auto& balancing :
+       {policy<IceGrid::RoundRobinLoadBalancingPolicy>("2"), policy<IceGrid::RandomLoadBalancingPolicy>("2"),
+        policy<IceGrid::OrderedLoadBalancingPolicy>("2")}) {
+    const view current = large_group(balancing);
+    round_robin_counters counters;
+    prng random{1};
+    for (int i = 0; i < 600; ++i) {
+      const auto selected = select_members(*current.state.find_replica_group("G"), current.activity, encoding::v1_1,
+                                           &counters, random, /*preference=*/{});
+      ASSERT_EQ(selected.proxies.size(), 2U);
+      ASSERT_LT(selected.examined_count, 40U);
+    }
+  }
+}
+
+TEST(find_adapter, keeps_the_order_of_a_large_group) {
+  const auto round_robin = large_group(policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"));
+  resolver_client client{round_robin};
+  for (int i = 0; i < 1200; ++i) ASSERT_EQ(client.ports("G"), std::vector{((i % 500) + 1) * 2});
+  const auto ordered = large_group(policy<IceGrid::OrderedLoadBalancingPolicy>("2"));
+  EXPECT_EQ(resolver_client{ordered}.ports("G"), (std::vector{1000, 998}));
+}
+
 using ids = std::vector<std::string>;
 
 TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
@@ -419,4 +455,4 @@ RC_GTEST_PROP(find_adapter, answers_with_a_proxy_made_of_members, ()) {
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/hash.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 round_robin_counters::round_robin_counters() : slots_{std::make_unique<std::array<slot, capacity>>()} {}
 
@@ -21,4 +21,4 @@ std::atomic<round_robin_turn>* round_robin_counters::last_turn_of(std::string_vi
   return nullptr;
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -7,12 +7,12 @@
 #include <memory>
 #include <string_view>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// The member that round robin has chosen last in a replica group.
 struct alignas(std::uint64_t) round_robin_turn {
   std::uint32_t member{0};     ///< a hash of the chosen member's adapter id
-  std::uint16_t position{0};   ///< the member's index among the candidates at that time; only a hint
+  std::uint16_t position{0};   ///< the member's index in `replica_group::in_id_order` at that time; only a hint
   std::uint16_t successor{0};  ///< the low 16 bits of the next member's hash
 };
 
@@ -42,4 +42,4 @@ class round_robin_counters {
   std::unique_ptr<std::array<slot, capacity>> slots_;
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 TEST(round_robin_counters, give_each_group_a_slot_of_its_own) {
@@ -26,4 +26,4 @@ TEST(round_robin_counters, share_no_slot_when_there_are_more_groups_than_slots) 
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

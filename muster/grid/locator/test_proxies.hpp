@@ -10,12 +10,12 @@
 #include "muster/grid/locator/ice_encoding.hpp"
 
 /// For tests: proxies with tcp endpoints on host "h" that differ only in their ports.
-namespace muster::locator::testing {
+namespace muster::grid::locator::testing {
 
 /// Makes `category/name -e <version>:tcp -h h -p <port>`, with one endpoint per port.
 inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer_list<int> ports,
                                      encoding version = encoding::v1_1) {
-  descriptor::proxy_options options;
+  catalog::descriptor::proxy_options options;
   options.encoding = {1, static_cast<std::uint8_t>(version)};
   const auto indirect_proxy = catalog::encoded_proxy::indirect(id, "", options);
   bytes out{indirect_proxy.view().header.begin(), indirect_proxy.view().header.end()};
@@ -55,4 +55,4 @@ inline std::vector<int> ports_of(byte_view proxy) {
 
 inline std::string identity_of(byte_view proxy) { return catalog::to_text(catalog::trusted_identity(proxy)); }
 
-}  // namespace muster::locator::testing
+}  // namespace muster::grid::locator::testing

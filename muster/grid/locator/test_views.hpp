@@ -13,8 +13,8 @@
 #include "muster/grid/locator/test_proxies.hpp"
 #include "muster/grid/locator/view.hpp"
 
-/// For tests: builds a `locator::view` by applying the same catalog changes as the registry does.
-namespace muster::locator::testing {
+/// For tests: builds a `grid::locator::view` by applying the same catalog changes as the registry does.
+namespace muster::grid::locator::testing {
 
 class view_builder {
  public:
@@ -124,4 +124,4 @@ std::shared_ptr<IceGrid::LoadBalancingPolicy> policy(const std::string& n_replic
   return balancing;
 }
 
-}  // namespace muster::locator::testing
+}  // namespace muster::grid::locator::testing

@@ -6,7 +6,7 @@
 #include "muster/grid/locator/activity.hpp"
 #include "muster/grid/locator/well_known.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// All data for locate requests and queries, at one moment. It is immutable: one writer publishes it as a whole, and
 /// any thread reads it. Lookups return pointers into the view, so keep the view alive until the reply is built.
@@ -22,4 +22,4 @@ struct view {
   locator::activity activity;
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 namespace {
 
@@ -159,4 +159,4 @@ const builtin_object* well_known::find(identity_view id) const noexcept {
   return &*found;
 }
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

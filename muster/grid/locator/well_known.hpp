@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/identity.hpp"
 #include "muster/grid/locator/active_replica.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 
 /// A well-known object of the registry itself.
 struct builtin_object {
@@ -79,4 +79,4 @@ class well_known {
   catalog::encoded_proxy local_query_;
 };
 
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

@@ -8,7 +8,7 @@
 
 #include "muster/grid/locator/test_proxies.hpp"
 
-namespace muster::locator {
+namespace muster::grid::locator {
 namespace {
 
 using testing::dummy;  // a proxy with one endpoint for each given port
@@ -172,4 +172,4 @@ TEST(well_known, without_any_replica_there_are_no_objects) {
 }
 
 }  // namespace
-}  // namespace muster::locator
+}  // namespace muster::grid::locator

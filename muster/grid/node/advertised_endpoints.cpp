@@ -6,7 +6,7 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/catalog/ice_encoding.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 using catalog::encoded_proxy;
@@ -52,13 +52,13 @@ encoded_proxy at_advertised_host(const encoded_proxy& proxy, const std::string& 
 
 }  // namespace
 
-void advertise_endpoints(std::span<node_protocol::active_adapter> adapters, const descriptor::server_plan& plan,
+void advertise_endpoints(std::span<protocol::active_adapter> adapters, const catalog::descriptor::server_plan& plan,
                          const options& settings) {
   if (settings.advertised_address.empty()) return;
   // Nothing from outside arrives at loopback.
   if (const auto bound = config::parse_ip_address(settings.bound_address); !bound || bound->is_loopback()) return;
   for (auto& [id, proxy] : adapters) {
-    const auto adapter = std::ranges::find(plan.adapters, id, &descriptor::adapter_plan::id);
+    const auto adapter = std::ranges::find(plan.adapters, id, &catalog::descriptor::adapter_plan::id);
     if (adapter == plan.adapters.end()) continue;
     for (const auto& communicator : plan.communicators) {
       const auto value_of = [&](const char* suffix) { return property_value(communicator, adapter->name + suffix); };
@@ -71,7 +71,7 @@ void advertise_endpoints(std::span<node_protocol::active_adapter> adapters, cons
 }
 
 encoded_proxy with_local_hosts(const encoded_proxy& proxy, std::string_view advertised,
-                               std::span<const node_protocol::active_adapter> own) {
+                               std::span<const protocol::active_adapter> own) {
   return with_hosts(proxy, [&](const ip_endpoint& one) {
     if (one.host != advertised) return one.host;
     for (const auto& adapter : own) {
@@ -83,4 +83,4 @@ encoded_proxy with_local_hosts(const encoded_proxy& proxy, std::string_view adve
   });
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

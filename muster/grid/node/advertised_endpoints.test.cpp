@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/ice_encoding.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 constexpr std::string_view inner_host = "172.17.0.2";
@@ -28,13 +28,13 @@ catalog::encoded_proxy tcp_proxy(const std::vector<std::pair<std::string_view, i
 
 /// What a node behind NAT reports of an adapter that belongs to the second of two IceBox services.
 catalog::encoded_proxy reported_for(const catalog::encoded_proxy& registered,
-                                    std::vector<descriptor::property> properties) {
+                                    std::vector<catalog::descriptor::property> properties) {
   properties.push_back({"A.AdapterId", "a"});
-  const descriptor::server_plan plan{
+  const catalog::descriptor::server_plan plan{
       .adapters = {{"other", "A"}, {"a", "A"}},
       .communicators = {{"One", {{"A.AdapterId", "other"}, {"A.PublishedEndpoints", "tcp -h elsewhere -p 1"}}},
                         {"Two", std::move(properties)}}};
-  std::vector<node_protocol::active_adapter> adapters{{"a", registered}};
+  std::vector<protocol::active_adapter> adapters{{"a", registered}};
   advertise_endpoints(adapters, plan,
                       {.facts = {.hostname = "box"},
                        .bound_address = std::string{inner_host},
@@ -63,10 +63,10 @@ TEST(advertised_endpoints, published_endpoints_of_the_descriptor_stay) {
 }
 
 TEST(advertised_endpoints, a_local_caller_gets_the_inner_address_only_for_the_machines_own_servers) {
-  const std::vector<node_protocol::active_adapter> own{{"a", tcp_proxy({{inner_host, 80}})}};
+  const std::vector<protocol::active_adapter> own{{"a", tcp_proxy({{inner_host, 80}})}};
   EXPECT_EQ(with_local_hosts(tcp_proxy({{outer_host, 80}, {outer_host, 81}, {"10.8.0.1", 80}}), outer_host, own),
             tcp_proxy({{inner_host, 80}, {outer_host, 81}, {"10.8.0.1", 80}}));
 }
 
 }  // namespace
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -6,7 +6,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Exponential backoff with jitter. The delay doubles each time, up to `delay_max`. `next` shortens its result at
 /// random by up to a quarter, so attempts that failed together are not retried together.
@@ -25,4 +25,4 @@ class backoff {
   duration last_delay_{};
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 constexpr std::int32_t first_version_with_escapes = 30300;
 
-void add_unless_set(descriptor::communicator_plan& communicator, const std::string& name, const std::string& value) {
+void add_unless_set(catalog::descriptor::communicator_plan& communicator, const std::string& name,
+                    const std::string& value) {
   if (!value.empty() && property_value(communicator, name).empty()) communicator.properties.push_back({name, value});
 }
 
@@ -39,9 +40,9 @@ bool concerns_tls(std::string_view text) { return text.contains("IceSSL"); }
 
 /// Whether the server has any IceSSL setting. Such a server cannot use the local locator: it may register adapters with
 /// its own certificate, which only a replica can verify.
-bool configures_tls(const descriptor::server_plan& plan, const configuration& node_settings) {
-  const auto has_tls_property = [](const descriptor::communicator_plan& communicator) {
-    return std::ranges::any_of(communicator.properties, concerns_tls, &descriptor::property::name);
+bool configures_tls(const catalog::descriptor::server_plan& plan, const configuration& node_settings) {
+  const auto has_tls_property = [](const catalog::descriptor::communicator_plan& communicator) {
+    return std::ranges::any_of(communicator.properties, concerns_tls, &catalog::descriptor::property::name);
   };
   return std::ranges::any_of(plan.options, concerns_tls) || std::ranges::any_of(plan.communicators, has_tls_property) ||
          std::ranges::any_of(node_settings.overrides, [](const auto& entry) { return concerns_tls(entry.first); });
@@ -49,7 +50,7 @@ bool configures_tls(const descriptor::server_plan& plan, const configuration& no
 
 }  // namespace
 
-bool uses_local_locator(const descriptor::server_plan& plan, const configuration& node_settings) {
+bool uses_local_locator(const catalog::descriptor::server_plan& plan, const configuration& node_settings) {
   const auto has_own = [](const auto& communicator) {
     return !property_value(communicator, "Ice.Default.Locator").empty();
   };
@@ -57,10 +58,10 @@ bool uses_local_locator(const descriptor::server_plan& plan, const configuration
          std::ranges::none_of(plan.communicators, has_own);
 }
 
-descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings) {
+catalog::descriptor::server_plan configure(catalog::descriptor::server_plan plan, const configuration& node_settings) {
   if (plan.user.empty()) plan.user = node_settings.default_user;
   const bool may_use_local = !configures_tls(plan, node_settings);
-  for (descriptor::communicator_plan& communicator : plan.communicators) {
+  for (catalog::descriptor::communicator_plan& communicator : plan.communicators) {
     if (communicator.service.empty() && !node_settings.output_directory.empty()) {
       const std::string stem = node_settings.output_directory + "/" + plan.id;
       add_unless_set(communicator, "Ice.StdErr", stem + (node_settings.redirects_error_to_output ? ".out" : ".err"));
@@ -77,7 +78,7 @@ descriptor::server_plan configure(descriptor::server_plan plan, const configurat
   return plan;
 }
 
-std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name) {
+std::string_view property_value(const catalog::descriptor::communicator_plan& communicator, std::string_view name) {
   const auto& properties = communicator.properties;
   const auto found =
       std::find_if(properties.rbegin(), properties.rend(), [&](const auto& entry) { return entry.name == name; });
@@ -86,10 +87,10 @@ std::string_view property_value(const descriptor::communicator_plan& communicato
 
 std::string escaped_value(std::string_view value) { return escape(value, "#"); }
 
-std::string configuration_text(const descriptor::communicator_plan& communicator, std::int32_t ice_version) {
+std::string configuration_text(const catalog::descriptor::communicator_plan& communicator, std::int32_t ice_version) {
   const bool has_escapes = ice_version == 0 || ice_version >= first_version_with_escapes;
   std::string out = "# The node writes this file. Make changes in the application's descriptor.\n\n";
-  for (const descriptor::property& entry : communicator.properties) {
+  for (const catalog::descriptor::property& entry : communicator.properties) {
     const std::string name = on_one_line(entry.name);
     const std::string value = on_one_line(entry.value);
     if (name.starts_with('#') && value.empty()) {  // a comment line
@@ -104,9 +105,9 @@ std::string configuration_text(const descriptor::communicator_plan& communicator
   return out;
 }
 
-std::string configuration_text(const descriptor::database_plan& database) {
+std::string configuration_text(const catalog::descriptor::database_plan& database) {
   std::string out;
-  for (const descriptor::property& entry : database.properties) {
+  for (const catalog::descriptor::property& entry : database.properties) {
     if (entry.name.empty()) continue;
     out += on_one_line(entry.name);
     if (!entry.value.empty()) out.append(" ").append(on_one_line(entry.value));
@@ -115,4 +116,4 @@ std::string configuration_text(const descriptor::database_plan& database) {
   return out;
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

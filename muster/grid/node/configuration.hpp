@@ -8,7 +8,7 @@
 
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// The properties that a node adds to those of its servers.
 struct configuration {
@@ -27,13 +27,15 @@ struct configuration {
 
 /// Whether all communicators of the server use the node's own locator. They do if the node has one, unless the server
 /// has an IceSSL setting or one of them sets Ice.Default.Locator itself.
-[[nodiscard]] bool uses_local_locator(const descriptor::server_plan& plan, const configuration& node_settings);
+[[nodiscard]] bool uses_local_locator(const catalog::descriptor::server_plan& plan, const configuration& node_settings);
 
 /// Appends the node's properties to those of each communicator of the server that `plan` describes.
-[[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings);
+[[nodiscard]] catalog::descriptor::server_plan configure(catalog::descriptor::server_plan plan,
+                                                         const configuration& node_settings);
 
 /// Returns the value of the property `name` for this Ice communicator, or an empty string if it is not set.
-[[nodiscard]] std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name);
+[[nodiscard]] std::string_view property_value(const catalog::descriptor::communicator_plan& communicator,
+                                              std::string_view name);
 
 /// Escapes a value for a configuration file or an argument `--Name=value`.
 [[nodiscard]] std::string escaped_value(std::string_view value);
@@ -41,10 +43,10 @@ struct configuration {
 /// The content of a communicator's configuration file. Ice before 3.3 does not support escapes, so its files have none.
 /// An `ice_version` of 30300 means 3.3.0, and 0 means the node's Ice version. The format cannot express a line break
 /// within a property; each line break becomes a space.
-[[nodiscard]] std::string configuration_text(const descriptor::communicator_plan& communicator,
+[[nodiscard]] std::string configuration_text(const catalog::descriptor::communicator_plan& communicator,
                                              std::int32_t ice_version);
 
 /// The content of a database's file DB_CONFIG.
-[[nodiscard]] std::string configuration_text(const descriptor::database_plan& database);
+[[nodiscard]] std::string configuration_text(const catalog::descriptor::database_plan& database);
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

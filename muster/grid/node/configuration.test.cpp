@@ -2,22 +2,22 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 /// The configuration file without its heading.
-std::string property_lines(const descriptor::communicator_plan& communicator, std::int32_t ice_version = 0) {
+std::string property_lines(const catalog::descriptor::communicator_plan& communicator, std::int32_t ice_version = 0) {
   const std::string text = configuration_text(communicator, ice_version);
   return text.substr(text.find("\n\n") + 2);
 }
 
-std::string property_line(const descriptor::property& entry, std::int32_t ice_version = 0) {
+std::string property_line(const catalog::descriptor::property& entry, std::int32_t ice_version = 0) {
   return property_lines({.properties = {entry}}, ice_version);
 }
 
 /// Configures an IceBox server with `properties`. Returns two communicators: the server's, then its service's.
-std::vector<descriptor::communicator_plan> configured_box(const std::vector<descriptor::property>& properties,
-                                                          const configuration& node_settings) {
+std::vector<catalog::descriptor::communicator_plan> configured_box(
+    const std::vector<catalog::descriptor::property>& properties, const configuration& node_settings) {
   return configure({.id = "box", .communicators = {{.properties = properties}, {.service = "s"}}}, node_settings)
       .communicators;
 }
@@ -70,4 +70,4 @@ TEST(configuration_text, does_not_turn_a_line_break_into_another_property) {
 }
 
 }  // namespace
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -15,16 +15,20 @@
 #include "muster/grid/node/options.hpp"
 #include "muster/grid/node/ready.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// A replica's request that is not answered yet.
 struct caller {
   link_id link;
   std::uint64_t request{0};
+
+  friend bool operator==(const caller&, const caller&) = default;
 };
 
 /// The value of `caller::link` for requests that come from the node's own locator, not from a replica.
 inline constexpr link_id local_link{std::numeric_limits<std::uint64_t>::max()};
+/// The caller of a request that needs no answer. No real request has the id 0, so the reply is ignored.
+inline constexpr caller ignored_caller{local_link};
 
 /// The state that the parts of one node share. `node` owns it, and sets `now` with each input.
 struct context {
@@ -54,12 +58,12 @@ struct context {
     return (now.time_since_epoch() + wall_clock_offset) / std::chrono::milliseconds{1};
   }
 
-  void tell_agent(node_protocol::session_event happened) {
+  void tell_agent(protocol::session_event happened) {
     if (settings.is_agent) effects.for_agent.push_back(std::move(happened));
   }
 
   void answer(const caller& requester, const result<void>& outcome) {
-    node_protocol::reply reply{requester.request};
+    protocol::reply reply{requester.request};
     if (!outcome) reply.failure = outcome.error();
     answers.push_back({requester.link, std::move(reply)});
   }
@@ -86,4 +90,4 @@ struct server_effects {
   }
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -10,14 +10,14 @@
 #include "muster/grid/node/host.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Queues drain and resume commands until they are stored. If the disk hangs, both a drain and its resume can be
 /// queued, and the drain must not stop servers when the disk recovers. So a command takes effect only if no queued
 /// command reverses it.
 class drain_queue {
  public:
-  void add(std::uint64_t ticket, const node_protocol::drain_node& command, const caller& requester) {
+  void add(std::uint64_t ticket, const protocol::drain_node& command, const caller& requester) {
     waiting_[ticket] = {command, requester};
   }
 
@@ -31,7 +31,7 @@ class drain_queue {
   }
 
   /// Returns the stored command that should take effect now, if any. Each command is returned only once.
-  [[nodiscard]] std::optional<node_protocol::drain_node> take_effective() {
+  [[nodiscard]] std::optional<protocol::drain_node> take_effective() {
     if (!stored_) return std::nullopt;
     const auto reverses = [is_drained = stored_->is_drained](const auto& later) {
       return later.second.first.is_drained != is_drained;
@@ -42,8 +42,8 @@ class drain_queue {
 
  private:
   /// The commands that are not on disk yet, by the id (ticket) of their write.
-  std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> waiting_;
-  std::optional<node_protocol::drain_node> stored_;
+  std::map<std::uint64_t, std::pair<protocol::drain_node, caller>> waiting_;
+  std::optional<protocol::drain_node> stored_;
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -6,7 +6,7 @@
 #include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 constexpr std::string_view blanks = " \t";
@@ -119,4 +119,4 @@ result<environment_text> parse_environment_text(std::string_view text) {
   return environment_text{std::move(out), warning_about(commented_lines)};
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -6,7 +6,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 struct environment_text {
   std::vector<std::string> variables{};  ///< `NAME=value`
@@ -17,4 +17,4 @@ struct environment_text {
 /// with `invalid_argument`. Messages never quote the text, which may contain secrets.
 [[nodiscard]] result<environment_text> parse_environment_text(std::string_view text);
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

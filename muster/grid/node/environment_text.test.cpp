@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 using testing::ElementsAre;
@@ -42,4 +42,4 @@ TEST(environment_text, an_error_quotes_no_secret) {
 }
 
 }  // namespace
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

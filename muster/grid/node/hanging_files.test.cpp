@@ -3,12 +3,12 @@
 
 #include "muster/grid/node/test_node.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 using namespace std::chrono_literals;
-using namespace node_protocol;
-using descriptor::activation_mode;
+using namespace protocol;
+using catalog::descriptor::activation_mode;
 using testing::HasSubstr;
 
 TEST(hanging_files, a_start_that_hangs_fails_at_the_activation_timeout_and_gets_no_second_process) {
@@ -39,7 +39,7 @@ TEST(hanging_files, a_corrected_server_does_not_keep_the_late_start_failure_of_i
   for (const bool is_awaited : {false, true}) {
     test_node node;
     node.hanging_step = "spawn";
-    node.assign(test_plan(descriptor::activation_mode::always));
+    node.assign(test_plan(catalog::descriptor::activation_mode::always));
     const auto start = is_awaited ? node.ask(start_server{"s"}) : 0;
     auto corrected = test_plan();
     corrected.executable = "corrected";
@@ -173,4 +173,4 @@ TEST(hanging_files, the_deadline_of_a_read_does_not_outlive_its_removed_server) 
 }
 
 }  // namespace
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -20,9 +20,9 @@
 /// A server consists of the process that the node started and all its descendants. One of them is *the server's
 /// process*: the one that has registered. If none has registered, it is the node's child, or a descendant if the child
 /// has exited with 0. The processes that outlive the server's process are called *leftovers*.
-namespace muster::grid_node {
+namespace muster::grid::node {
 
-using shared_plan = std::shared_ptr<const descriptor::server_plan>;
+using shared_plan = std::shared_ptr<const catalog::descriptor::server_plan>;
 
 /// Makes the server's directories and writes its configuration files. Deletes no data.
 struct install_server {
@@ -170,4 +170,4 @@ struct found_server {
   start_facts start{};  ///< the ports and output position of the server's last process
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

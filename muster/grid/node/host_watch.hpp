@@ -4,7 +4,7 @@
 
 #include "muster/grid/node/protocol/condition.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Detects that a queue of file and process operations is stuck: some are pending, but none has finished for a long
 /// time. The node must detect this from outside, because a thread that hangs in a file system cannot report it.
@@ -19,7 +19,7 @@ class host_watch {
     last_progress_ = now;
   }
 
-  [[nodiscard]] instant stuck_at(duration timeout = node_protocol::disk_timeout) const noexcept {
+  [[nodiscard]] instant stuck_at(duration timeout = protocol::disk_timeout) const noexcept {
     return open_ == 0 ? instant_never : last_progress_ + timeout;
   }
 
@@ -28,4 +28,4 @@ class host_watch {
   instant last_progress_{};
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

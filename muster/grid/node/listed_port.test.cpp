@@ -5,22 +5,22 @@
 #include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/node/test_node.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 using namespace std::chrono_literals;
 
-descriptor::server_plan web_plan(std::vector<descriptor::property> properties = {}) {
+catalog::descriptor::server_plan web_plan(std::vector<catalog::descriptor::property> properties = {}) {
   properties.insert(properties.end(),
                     {{"Muster.Ice", "0"}, {"Muster.Service.Name", "web"}, {"Muster.Service.Port", "80"}});
   return {.id = "s",
           .executable = "web",
-          .activation = descriptor::activation_mode::always,
+          .activation = catalog::descriptor::activation_mode::always,
           .registers_process = false,
           .communicators = {{"", std::move(properties)}}};
 }
 
-std::string found_on_loopback() { return node_protocol::unreachable_text("10.0.0.1:80", "::1", /*is_loopback=*/true); }
+std::string found_on_loopback() { return protocol::unreachable_text("10.0.0.1:80", "::1", /*is_loopback=*/true); }
 
 TEST(listed_port, a_program_on_loopback_is_reported_but_never_restarted) {
   test_node node{{.bound_address = "10.0.0.1"}};
@@ -31,7 +31,7 @@ TEST(listed_port, a_program_on_loopback_is_reported_but_never_restarted) {
     node.finish_call({}, found_on_loopback());
     node.advance_time(5s);
   }
-  EXPECT_EQ(node_protocol::listening_address_in(node.reported().warning.text + "; more (text)"), "::1");
+  EXPECT_EQ(protocol::listening_address_in(node.reported().warning.text + "; more (text)"), "::1");
   EXPECT_EQ(node.reported().condition.check_failure, "");
   EXPECT_EQ(node.reported().condition.starts, 1U);
 
@@ -49,7 +49,7 @@ TEST(listed_port, a_program_without_a_check_is_tested_until_its_port_answers) {
   node.core.handle_seen_address("10.0.0.1", node.now);
   node.turn();
   ASSERT_EQ(node.take_steps(), "check");
-  node.finish_call({}, node_protocol::unreachable_text("10.0.0.1:80", /*found_at=*/"", /*is_loopback=*/false));
+  node.finish_call({}, protocol::unreachable_text("10.0.0.1:80", /*found_at=*/"", /*is_loopback=*/false));
   EXPECT_EQ(node.reported().warning.text, "");
   node.advance_time(1s);
   node.finish_call({}, found_on_loopback());
@@ -69,4 +69,4 @@ TEST(listed_port, a_program_whose_check_is_turned_off_is_not_tested) {
 }
 
 }  // namespace
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

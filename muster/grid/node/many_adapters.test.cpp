@@ -2,15 +2,15 @@
 
 #include "muster/grid/node/test_node.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
-using namespace node_protocol;
+using namespace protocol;
 
 /// A manually started server that has registered 500 of its 1,000 adapters.
 struct starting_server_with_many_adapters : testing::Test {
   starting_server_with_many_adapters() {
-    auto plan = test_plan(descriptor::activation_mode::manual);
+    auto plan = test_plan(catalog::descriptor::activation_mode::manual);
     plan.adapters.clear();
     for (int number = 0; number < 1000; ++number) plan.adapters.push_back({std::to_string(number), "A"});
     node.assign(std::move(plan));
@@ -65,4 +65,4 @@ TEST_F(starting_server_with_many_adapters, gets_a_current_adoption_record_before
 }
 
 }  // namespace
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -4,12 +4,12 @@
 
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/node/advertised_endpoints.hpp"
-#include "muster/grid/node/newer_servers.hpp"
+#include "muster/grid/node/replicas/newer_servers.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
-void set_drained(context& shared, const node_protocol::drain_node& command) {
+void set_drained(context& shared, const protocol::drain_node& command) {
   auto& time = shared.drained_at;
   time = std::min(time.value_or(instant_never), shared.now + command.delay);
   if (!command.is_drained) time.reset();
@@ -20,7 +20,7 @@ void set_drained(context& shared, const node_protocol::drain_node& command) {
 /// Collects the plans of the assigned servers, and adds the stored plans of any other servers.
 std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store& stored,
                                           const configuration& node_settings) {
-  constexpr auto always = descriptor::activation_mode::always;
+  constexpr auto always = catalog::descriptor::activation_mode::always;
   std::map<std::string, own_plan> out;
   for (const auto& [id, record] : servers) {
     const auto& plan = record.life_cycle.plan();
@@ -28,7 +28,8 @@ std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store&
   }
   for (const auto& [id, plan] : stored.plans()) {
     if (out.contains(id)) continue;
-    out[id] = {std::make_shared<descriptor::server_plan>(configure(plan, node_settings)), plan.activation == always};
+    out[id] = {std::make_shared<catalog::descriptor::server_plan>(configure(plan, node_settings)),
+               plan.activation == always};
   }
   return out;
 }
@@ -36,9 +37,9 @@ std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store&
 /// Builds a placeholder plan that only names a server's default output files, including the combined output log of a
 /// non-Ice program. It is used to read the output of a removed server.
 shared_plan plan_of_output(const std::string& server, const configuration& node_settings) {
-  descriptor::server_plan plan{.id = server};
+  catalog::descriptor::server_plan plan{.id = server};
   plan.communicators.emplace_back().properties.push_back({"Muster.Ice", "0"});
-  return std::make_shared<descriptor::server_plan>(configure(std::move(plan), node_settings));
+  return std::make_shared<catalog::descriptor::server_plan>(configure(std::move(plan), node_settings));
 }
 
 event awaiting_plan(const std::string& server) {
@@ -73,7 +74,7 @@ void node::handle_connected(link_id link, instant now) {
   if (!sessions_.has_link(link)) return;
   const auto& settings = shared_.settings;
   shared_.effects.messages.push_back(
-      {link, node_protocol::hello{.incarnation = settings.incarnation, .facts = settings.facts, .load = load_}});
+      {link, protocol::hello{.incarnation = settings.incarnation, .facts = settings.facts, .load = load_}});
 }
 
 void node::handle_closed(link_id link, const std::string& reason, instant now) {
@@ -87,19 +88,19 @@ void node::handle_grid_changed(const uuid& former, const uuid& database, instant
   grid_.database() == former ? grid_.join(database) : grid_.join_with_servers(database);
 }
 
-void node::handle_message(link_id link, node_protocol::to_node message, instant now) {
+void node::handle_message(link_id link, protocol::to_node message, instant now) {
   shared_.now = now;
   if (!sessions_.has_link(link)) return;
   // `welcome` must come first, and only once. A `refusal` may come at any time.
-  const bool is_welcome = std::holds_alternative<node_protocol::welcome>(message);
-  if (is_welcome == sessions_.is_open(link) && !std::holds_alternative<node_protocol::refusal>(message)) {
+  const bool is_welcome = std::holds_alternative<protocol::welcome>(message);
+  if (is_welcome == sessions_.is_open(link) && !std::holds_alternative<protocol::refusal>(message)) {
     return sessions_.handle_closed(link, "the replica sent a message out of order");
   }
   sessions_.handle_traffic(link);
   std::visit([&](auto& content) { receive(link, content); }, message);
 }
 
-void node::receive(link_id link, const node_protocol::refusal& message) {
+void node::receive(link_id link, const protocol::refusal& message) {
   sessions_.handle(link, message);
   // `already_exists` means that another node has the same name. If this node has already been assigned its servers, it
   // keeps running, because the other node may be the misconfigured one.
@@ -113,38 +114,38 @@ void node::receive(link_id link, const SessionMessage& message) {
   sessions_.handle(link, message);
 }
 
-void node::receive(link_id link, const node_protocol::ping& message) {
+void node::receive(link_id link, const protocol::ping& message) {
   sessions_.handle(link, message);
-  shared_.effects.messages.push_back({link, node_protocol::pong{load_}});
+  shared_.effects.messages.push_back({link, protocol::pong{load_}});
 }
 
-void node::receive(link_id link, const node_protocol::removal_notice& message) {
+void node::receive(link_id link, const protocol::removal_notice& message) {
   if (sessions_.may_remove(link)) announced_.removals = {message.servers.begin(), message.servers.end()};
 }
 
-void node::receive(link_id link, node_protocol::update_notice& message) {
+void node::receive(link_id link, protocol::update_notice& message) {
   if (sessions_.is_source(link)) announced_.update = std::move(message);
 }
 
-void node::receive(link_id link, node_protocol::server_notice& message) {
+void node::receive(link_id link, protocol::server_notice& message) {
   if (!sessions_.is_source(link)) return;
   for (const auto& object : message.objects) shared_.effects.own_objects.push_back(object);
   announced_.servers = std::move(message);
 }
 
-void node::receive(link_id link, const node_protocol::revocation_list& message) {
+void node::receive(link_id link, const protocol::revocation_list& message) {
   for (const auto& name : revocations_.take(link, message)) sessions_.close_links_to(name);
 }
 
-void node::receive(link_id link, node_protocol::agent_data& message) {
+void node::receive(link_id link, protocol::agent_data& message) {
   shared_.tell_agent(
-      {.what = node_protocol::session_event::kind::data, .link = link, .content = std::move(message.content)});
+      {.what = protocol::session_event::kind::data, .link = link, .content = std::move(message.content)});
 }
 
-void node::receive(link_id link, node_protocol::assignment& message) {
+void node::receive(link_id link, protocol::assignment& message) {
   auto announced = std::exchange(announced_.removals, {});
-  const auto notice = sessions_.is_source(link) ? std::exchange(announced_.update, {}) : node_protocol::update_notice{};
-  const auto about = sessions_.is_source(link) ? std::exchange(announced_.servers, {}) : node_protocol::server_notice{};
+  const auto notice = sessions_.is_source(link) ? std::exchange(announced_.update, {}) : protocol::update_notice{};
+  const auto about = sessions_.is_source(link) ? std::exchange(announced_.servers, {}) : protocol::server_notice{};
   const std::set<std::string> disabled{about.disabled.begin(), about.disabled.end()};
   const auto source = sessions_.accept(link, message);
   if (!source) return;
@@ -184,8 +185,8 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   }
   for (auto& plan : message.servers) {
     const bool has_new_properties = modify_server(plan.id).note_assigned_properties(hash_of_properties(plan));
-    auto configured_plan =
-        std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
+    auto configured_plan = std::make_shared<catalog::descriptor::server_plan>(
+        configure(std::move(plan), shared_.settings.server_configuration));
     const auto& id = configured_plan->id;
     dropped.erase(id);
     if (disabled.contains(id)) modify_server(id).disable_at_once();
@@ -212,7 +213,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
       {link, {message.number}, std::move(changed), message.is_complete, std::move(live), std::move(reviewed)});
 }
 
-void node::assign_stored_plan(const descriptor::server_plan& plan) {
+void node::assign_stored_plan(const catalog::descriptor::server_plan& plan) {
   auto& life_cycle = servers_.try_emplace(plan.id, found_server{plan.id}, shared_).first->second.life_cycle;
   if (life_cycle.is_assigned()) return;  // the server already has a plan, for example from its adoption
   shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}
@@ -221,7 +222,8 @@ void node::assign_stored_plan(const descriptor::server_plan& plan) {
                                              "no up-to-date replica has assigned this server, so the node uses its "
                                              "stored configuration; check the replicas with `muster status`"));
   (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
-  life_cycle.assign(std::make_shared<descriptor::server_plan>(configure(plan, shared_.settings.server_configuration)));
+  life_cycle.assign(
+      std::make_shared<catalog::descriptor::server_plan>(configure(plan, shared_.settings.server_configuration)));
   advance(plan.id);
 }
 
@@ -236,22 +238,22 @@ void node::execute(const Command& command, const caller& requester) {
   advance(command.server);
 }
 
-void node::execute(const node_protocol::register_adapter& command, const caller& requester) {
-  if (!command.server.empty()) return execute<node_protocol::register_adapter>(command, requester);
+void node::execute(const protocol::register_adapter& command, const caller& requester) {
+  if (!command.server.empty()) return execute<protocol::register_adapter>(command, requester);
   for (const auto& [id, record] : servers_) {
     if (!record.life_cycle.runs_with_adapter(command.adapter)) continue;
-    return execute<node_protocol::register_adapter>({id, command.adapter, command.proxy}, requester);
+    return execute<protocol::register_adapter>({id, command.adapter, command.proxy}, requester);
   }
   shared_.answer(requester, fail(errc::not_found, "no running server has adapter '{}'", command.adapter));
 }
 
-void node::execute(const node_protocol::inspect& command, const caller& requester) {
+void node::execute(const protocol::inspect& command, const caller& requester) {
   inspection_job job{requester.link, requester.request, command.content};
   if (!command.server.empty()) {
     const auto found = servers_.find(command.server);
     job.is_removed = found == servers_.end() || !found->second.life_cycle.is_assigned();
-    if (!job.is_removed || !std::holds_alternative<node_protocol::file_read>(command.content)) {
-      return execute<node_protocol::inspect>(command, requester);
+    if (!job.is_removed || !std::holds_alternative<protocol::file_read>(command.content)) {
+      return execute<protocol::inspect>(command, requester);
     }
     job.server = plan_of_output(command.server, shared_.settings.server_configuration);
   }
@@ -263,27 +265,34 @@ void node::handle_inspected(outgoing reply, instant now) {
   shared_.answers.push_back(std::move(reply));
 }
 
-void node::execute(const node_protocol::ping_node& /*command*/, const caller& requester) {
-  shared_.effects.messages.push_back({requester.link, node_protocol::pong{load_}});
+void node::handle_log_changed(const std::string& server_id, instant now) {
+  shared_.now = now;
+  for (const auto link : sessions_.open_links(protocol::version_with_log_notice)) {
+    shared_.answers.push_back({link, protocol::log_notice{server_id}});
+  }
+}
+
+void node::execute(const protocol::ping_node& /*command*/, const caller& requester) {
+  shared_.effects.messages.push_back({requester.link, protocol::pong{load_}});
   shared_.answer(requester, {});
 }
 
-void node::execute(const node_protocol::shut_down_node& /*command*/, const caller& requester) {
+void node::execute(const protocol::shut_down_node& /*command*/, const caller& requester) {
   shared_.answer(requester, {});
   handle_stop(shared_.now);
 }
 
-void node::execute(const node_protocol::drain_node& command, const caller& requester) {
+void node::execute(const protocol::drain_node& command, const caller& requester) {
   shared_.effects.actions.push_back({/*server=*/{}, ++shared_.last_ticket, store_drained{command.is_drained}});
   drains_.add(shared_.last_ticket, command, requester);
 }
 
-void node::execute(const node_protocol::check_start& command, const caller& requester) {
+void node::execute(const protocol::check_start& command, const caller& requester) {
   const auto present = find_server(command.plan.id);
   checks_.begin(command, present ? present->plan : nullptr, requester);
 }
 
-void node::handle_condition(node_protocol::daemon_condition condition, instant now) {
+void node::handle_condition(protocol::daemon_condition condition, instant now) {
   shared_.now = now;
   condition_ = std::move(condition);
   const bool has_failed = std::exchange(shared_.has_failing_disk, condition_.has_failing_disk());
@@ -296,16 +305,16 @@ void node::handle_reload_refused(std::string reason, instant now) {
   reload_refusal_ = std::move(reason);
 }
 
-void node::handle_usage(const node_protocol::usage_report& usage, instant now) {
+void node::handle_usage(const protocol::usage_report& usage, instant now) {
   shared_.now = now;
   for (const auto link : sessions_.open_links()) shared_.answers.push_back({link, usage});
 }
 
-void node::receive(link_id link, const node_protocol::request& message) {
+void node::receive(link_id link, const protocol::request& message) {
   std::visit([&](const auto& command) { execute(command, caller{link, message.id}); }, message.content);
 }
 
-void node::handle_local_request(const node_protocol::request& asked, instant now) {
+void node::handle_local_request(const protocol::request& asked, instant now) {
   shared_.now = now;
   receive(local_link, asked);
 }
@@ -363,7 +372,7 @@ void node::handle_reload(instant now) {
     if (record.report_at != instant_never) advance(id);  // the next process needs a current adoption record
   }
   for (const auto link : sessions_.open_links()) {
-    shared_.effects.messages.push_back({link, node_protocol::reload_notice{}});
+    shared_.effects.messages.push_back({link, protocol::reload_notice{}});
     notified_links_.push_back(link);
   }
 }
@@ -405,7 +414,9 @@ ready node::poll_ready(instant now) {
   send_reports();
   for (auto& answer : std::exchange(shared_.answers, {})) {
     if (answer.link == local_link) {
-      shared_.effects.local_replies.push_back(std::get<node_protocol::reply>(answer.message));
+      {
+        shared_.effects.local_replies.push_back(std::get<protocol::reply>(answer.message));
+      }
     }
     if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
@@ -451,20 +462,20 @@ void node::settle_assignments() {
 }
 
 void node::send_reports() {
-  node_protocol::report changes{.runs_programs = shared_.settings.runs_programs};
+  protocol::report changes{.runs_programs = shared_.settings.runs_programs};
   for (const auto& id : std::exchange(dirty_servers_, {})) {
     auto& record = servers_.at(id);
     auto status = record.life_cycle.status();
     if (const auto& plan = record.life_cycle.plan()) advertise_endpoints(status.adapters, *plan, shared_.settings);
     // If the server was left by an earlier node process, do not report it to the agent until the node has its plan.
-    const bool is_known = record.last_reported || record.life_cycle.is_assigned() ||
-                          status.state == node_protocol::server_state::destroyed;
+    const bool is_known =
+        record.last_reported || record.life_cycle.is_assigned() || status.state == protocol::server_state::destroyed;
     if (shared_.settings.is_agent && is_known) shared_.effects.changed_servers.push_back(status);
     if (record.last_reported ? *record.last_reported != status : record.life_cycle.is_assigned()) {
       changes.servers.push_back(status);
       record.last_reported = status;
     }
-    if (status.state != node_protocol::server_state::destroyed) continue;
+    if (status.state != protocol::server_state::destroyed) continue;
     record.last_reported.reset();
     // Forget a destroyed server, but keep a disabled one, so that it is still disabled if it is assigned again.
     if (!status.is_enabled || !record.life_cycle.is_settled()) continue;
@@ -476,14 +487,13 @@ void node::send_reports() {
   auto links = sessions_.open_links();
   changes.node = {condition_, shared_.drained_at.has_value(), reload_refusal_};
   if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
-    changes.node.daemon.disk = {node_protocol::disk_fault::failing,
+    changes.node.daemon.disk = {protocol::disk_fault::failing,
                                 "the node is stuck in writing its state files; check the disk of its data directory"};
   }
   const bool has_new_condition = std::exchange(reported_condition_, changes.node) != changes.node;
   for (const auto link : links) {
     if (!std::ranges::contains(reported_links_, link)) {
-      shared_.effects.messages.push_back(
-          {link, node_protocol::report{statuses(), changes.node, changes.runs_programs}});
+      shared_.effects.messages.push_back({link, protocol::report{statuses(), changes.node, changes.runs_programs}});
     } else if (!changes.servers.empty() || has_new_condition) {
       shared_.effects.messages.push_back({link, changes});
     }
@@ -507,7 +517,7 @@ std::optional<own_server> node::find_server(const std::string& id) const {
 }
 
 std::vector<own_server> node::servers_with(std::string_view adapter_or_group) const {
-  const auto is_named = [&](const descriptor::adapter_plan& adapter) {
+  const auto is_named = [&](const catalog::descriptor::adapter_plan& adapter) {
     return adapter.id == adapter_or_group || adapter.replica_group == adapter_or_group;
   };
   std::vector<own_server> out;
@@ -518,12 +528,12 @@ std::vector<own_server> node::servers_with(std::string_view adapter_or_group) co
   return out;
 }
 
-std::vector<node_protocol::server_status> node::statuses() const {
-  std::vector<node_protocol::server_status> out;
+std::vector<protocol::server_status> node::statuses() const {
+  std::vector<protocol::server_status> out;
   for (const auto& [id, record] : servers_) {
     if (record.last_reported) out.push_back(*record.last_reported);
   }
   return out;
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

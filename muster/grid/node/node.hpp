@@ -11,17 +11,17 @@
 #include "muster/grid/node/drain_queue.hpp"
 #include "muster/grid/node/host_watch.hpp"
 #include "muster/grid/node/plan_store.hpp"
-#include "muster/grid/node/replica_sessions.hpp"
+#include "muster/grid/node/replicas/replica_sessions.hpp"
 #include "muster/grid/node/revocation_store.hpp"
-#include "muster/grid/node/server.hpp"
-#include "muster/grid/node/start_checks.hpp"
+#include "muster/grid/node/server/server.hpp"
+#include "muster/grid/node/server/start_checks.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// A server that is assigned to the node.
 struct own_server {
   shared_plan plan;
-  node_protocol::server_status status;
+  protocol::server_status status;
 };
 
 /// The core of a node: it runs the servers that a replica assigns to it, and reports their state to all replicas.
@@ -36,26 +36,26 @@ class node {
   /// Adds a replica that the driver has found in the search that `ready::wants_search` requested.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin, instant now);
   void handle_connected(link_id link, instant now);
-  void handle_message(link_id link, node_protocol::to_node message, instant now);
+  void handle_message(link_id link, protocol::to_node message, instant now);
   /// Call it when the connection to a replica has closed, or could not be opened.
   void handle_closed(link_id link, const std::string& reason, instant now);
   /// Moves the node to the grid of `database`. Call it when the replica in this process has abandoned the database
   /// `former` and its servers.
   void handle_grid_changed(const uuid& former, const uuid& database, instant now);
   /// Sets the load that the next `hello` and `pong` report.
-  void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
+  void handle_load(const protocol::load_averages& load) noexcept { load_ = load; }
   /// Sets the wall clock, which is used for timestamps, never for timeouts. `wall_clock` is the time since 1970 at
   /// `now`.
   void handle_wall_clock(duration wall_clock, instant now) noexcept {
     shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
   }
-  void handle_condition(node_protocol::daemon_condition condition, instant now);
+  void handle_condition(protocol::daemon_condition condition, instant now);
   /// Sets the address at which a replica sees this node. Without an agent, the node's services are listed there.
   void handle_seen_address(const std::string& address, instant now);
   /// Records why a reload was rejected. The node reports the reason until its process exits.
   void handle_reload_refused(std::string reason, instant now);
   /// Forwards the servers' memory and CPU usage to the replicas.
-  void handle_usage(const node_protocol::usage_report& usage, instant now);
+  void handle_usage(const protocol::usage_report& usage, instant now);
 
   void handle_action_done(const action_done& done, instant now);
   void handle_call_done(const call_done& done, instant now);
@@ -63,9 +63,11 @@ class node {
   void handle_process_replaced(const process_replaced& replaced, instant now);
   /// Sends the result of an `inspection_job` (a file read or a call to an admin facet) to the replica that asked.
   void handle_inspected(outgoing reply, instant now);
+  /// Tells the replicas that a log of the server may have changed since it was last read.
+  void handle_log_changed(const std::string& server_id, instant now);
 
   /// Handles a request from the node's own locator like one from a replica. The answer is in `ready::local_replies`.
-  void handle_local_request(const node_protocol::request& asked, instant now);
+  void handle_local_request(const protocol::request& asked, instant now);
 
   /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
   void handle_stop(instant now);
@@ -83,7 +85,7 @@ class node {
   /// The error that made the node stop by itself; empty if there is none.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// Returns the status of each server, as of the last `poll_ready`.
-  [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
+  [[nodiscard]] std::vector<protocol::server_status> statuses() const;
   [[nodiscard]] std::optional<own_server> find_server(const std::string& id) const;
   [[nodiscard]] std::vector<own_server> servers_with(std::string_view adapter_or_group) const;
   [[nodiscard]] grid_view view() const {
@@ -97,19 +99,19 @@ class node {
     server life_cycle;
     instant deadline{instant_never};   ///< the time under which `deadlines_` lists this server
     instant report_at{instant_never};  ///< when a delayed report is due (`server::take_report_delay`)
-    std::optional<node_protocol::server_status> last_reported;
+    std::optional<protocol::server_status> last_reported;
   };
 
   /// The notices that a replica has sent ahead of its next `assignment` message. They apply only to that message.
   struct announcements {
     std::set<std::string> removals;
-    node_protocol::update_notice update;
-    node_protocol::server_notice servers;
+    protocol::update_notice update;
+    protocol::server_notice servers;
   };
 
   struct unfinished_assignment {
     link_id link;
-    node_protocol::applied answer;
+    protocol::applied answer;
     std::set<std::string> unsettled_servers;  ///< the servers whose changes are still in progress
     bool is_complete{false};
     std::set<std::string> live_servers;  ///< servers that get changed properties without a restart
@@ -118,30 +120,30 @@ class node {
 
   template <typename SessionMessage>
   void receive(link_id link, const SessionMessage& message);
-  void receive(link_id link, const node_protocol::refusal& message);
-  void receive(link_id link, const node_protocol::ping& message);
-  void receive(link_id link, node_protocol::assignment& message);
-  void receive(link_id link, const node_protocol::request& message);
-  void receive(link_id link, const node_protocol::removal_notice& message);
-  void receive(link_id link, node_protocol::update_notice& message);
-  void receive(link_id link, node_protocol::agent_data& message);
-  void receive(link_id link, node_protocol::server_notice& message);
-  void receive(link_id link, const node_protocol::revocation_list& message);
+  void receive(link_id link, const protocol::refusal& message);
+  void receive(link_id link, const protocol::ping& message);
+  void receive(link_id link, protocol::assignment& message);
+  void receive(link_id link, const protocol::request& message);
+  void receive(link_id link, const protocol::removal_notice& message);
+  void receive(link_id link, protocol::update_notice& message);
+  void receive(link_id link, protocol::agent_data& message);
+  void receive(link_id link, protocol::server_notice& message);
+  void receive(link_id link, const protocol::revocation_list& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& requester);
-  void execute(const node_protocol::register_adapter& command, const caller& requester);
-  void execute(const node_protocol::inspect& command, const caller& requester);
-  void execute(const node_protocol::ping_node& command, const caller& requester);
-  void execute(const node_protocol::shut_down_node& command, const caller& requester);
-  void execute(const node_protocol::drain_node& command, const caller& requester);
-  void execute(const node_protocol::check_start& command, const caller& requester);
+  void execute(const protocol::register_adapter& command, const caller& requester);
+  void execute(const protocol::inspect& command, const caller& requester);
+  void execute(const protocol::ping_node& command, const caller& requester);
+  void execute(const protocol::shut_down_node& command, const caller& requester);
+  void execute(const protocol::drain_node& command, const caller& requester);
+  void execute(const protocol::check_start& command, const caller& requester);
 
   template <typename Input>
   void pass_to_server(const Input& input, instant now);
   void advance(const std::string& id);
 
-  void assign_stored_plan(const descriptor::server_plan& plan);
+  void assign_stored_plan(const catalog::descriptor::server_plan& plan);
   void store_files();
   void settle_assignments();
   void send_reports();
@@ -153,10 +155,10 @@ class node {
   plan_store plans_{shared_};
   revocation_store revocations_{shared_};
   host_watch host_;  ///< watches the writes of the node's own state files; each server watches its own actions
-  node_protocol::load_averages load_{};
-  node_protocol::daemon_condition condition_;
+  protocol::load_averages load_{};
+  protocol::daemon_condition condition_;
   std::string reload_refusal_;
-  node_protocol::node_condition reported_condition_;
+  protocol::node_condition reported_condition_;
   drain_queue drains_;
   start_checks checks_{shared_};
 
@@ -177,4 +179,4 @@ class node {
   std::string failure_;
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -11,12 +11,12 @@
 #include "muster/grid/node/configuration.hpp"
 #include "muster/grid/node/protocol/known_grid.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 struct options {
-  descriptor::node_facts facts{};        ///< the values of `${node.*}` in descriptors
-  uuid incarnation{};                    ///< a random id that changes at each start of the node
-  configuration server_configuration{};  ///< the node adds this to the configuration of each server
+  catalog::descriptor::node_facts facts{};  ///< the values of `${node.*}` in descriptors
+  uuid incarnation{};                       ///< a random id that changes at each start of the node
+  configuration server_configuration{};     ///< the node adds this to the configuration of each server
   /// The activation and deactivation timeout of servers that have none of their own.
   duration wait_time{std::chrono::seconds{60}};
   /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until an administrator enables it.
@@ -35,14 +35,15 @@ struct options {
   bool runs_programs{true};
   /// The grid to which the node belongs, as last stored on disk. Nullopt if the node is new, or if the operator has
   /// pointed it at another grid.
-  std::optional<node_protocol::known_grid> grid{};
-  std::optional<node_protocol::known_grid> former_grid{};  ///< see `recovered_state::former_grid`
-  std::vector<std::string> locator_addresses{};  ///< the configured locator addresses (`known_grid::configured`)
-  bool starts_without_replica{false};            ///< run the stored plans if no replica assigns servers at startup
-  std::vector<descriptor::server_plan> stored_plans{};  ///< the plans that were last stored for `grid` or `former_grid`
+  std::optional<protocol::known_grid> grid{};
+  std::optional<protocol::known_grid> former_grid{};  ///< see `recovered_state::former_grid`
+  std::vector<std::string> locator_addresses{};       ///< the configured locator addresses (`known_grid::configured`)
+  bool starts_without_replica{false};                 ///< run the stored plans if no replica assigns servers at startup
+  std::vector<catalog::descriptor::server_plan>
+      stored_plans{};  ///< the plans that were last stored for `grid` or `former_grid`
   /// The revocations that `store_revocations` last stored. Nullopt unless the grid's certificates have roles, because
   /// only a role proves that the sender of a revocation is a replica.
   std::optional<trust::revocations> revoked{};
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

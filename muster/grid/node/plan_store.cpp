@@ -5,14 +5,14 @@
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 namespace {
 
 constexpr duration replica_wait = std::chrono::seconds{5};
 
-bool may_start_alone(const descriptor::server_plan& plan, const configuration& node_settings) {
-  using enum descriptor::activation_mode;
-  if (descriptor::properties_of(plan)("Muster.StartsWithoutReplica") == "0") return false;
+bool may_start_alone(const catalog::descriptor::server_plan& plan, const configuration& node_settings) {
+  using enum catalog::descriptor::activation_mode;
+  if (catalog::descriptor::properties_of(plan)("Muster.StartsWithoutReplica") == "0") return false;
   if (plan.adapters.empty() && !plan.registers_process) return plan.activation == always;
   // An Ice server needs the local locator to start without a replica. Otherwise it would try to register with a
   // replica, and crash.
@@ -36,7 +36,7 @@ plan_store::plan_store(context& shared) : shared_{shared}, file_{shared, event{s
   if (settings.grid) due_at_ = shared.now + replica_wait;
 }
 
-void plan_store::note(const node_protocol::assignment& message, const std::set<std::string>& kept) {
+void plan_store::note(const protocol::assignment& message, const std::set<std::string>& kept) {
   due_at_ = instant_never;
   if (!shared_.settings.starts_without_replica) return;
   const auto before = message.is_complete ? plans_ : plan_map{};
@@ -67,9 +67,9 @@ bool plan_store::poll_due(bool hears_source) {
 
 void plan_store::store() {
   if (!file_.is_due()) return;
-  node_protocol::stored_plans content{.database = database_};
+  protocol::stored_plans content{.database = database_};
   for (const auto& [id, plan] : plans_) content.servers.push_back(plan);
-  file_.store(store_plans{node_protocol::encode_stored_plans(content)});
+  file_.store(store_plans{protocol::encode_stored_plans(content)});
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -6,19 +6,19 @@
 
 #include "muster/grid/node/state_file_writer.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Stores the plans of the servers that can start without a replica. If a starting node finds no replica to assign its
 /// servers, it runs these plans until the first `assignment` arrives from a replica.
 class plan_store {
  public:
-  using plan_map = std::map<std::string, descriptor::server_plan>;
+  using plan_map = std::map<std::string, catalog::descriptor::server_plan>;
 
   explicit plan_store(context& shared);
 
   /// Updates the plans from an assignment that the node has accepted. The plans of the servers in `kept` stay as they
   /// are.
-  void note(const node_protocol::assignment& message, const std::set<std::string>& kept);
+  void note(const protocol::assignment& message, const std::set<std::string>& kept);
   /// Returns true, once, when the node should stop waiting for a replica and start servers from the stored plans. The
   /// wait is extended while the replica that will assign the servers responds (`hears_source`).
   [[nodiscard]] bool poll_due(bool hears_source);
@@ -38,4 +38,4 @@ class plan_store {
   instant due_at_{instant_never};
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -16,9 +16,9 @@
 #include "muster/grid/node/protocol/messages.hpp"
 #include "muster/grid/node/protocol/session_event.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
-using node_protocol::link_id;
+using protocol::link_id;
 
 /// Calls `Ice::Process::shutdown` on the *process object*, the admin object that the server has registered.
 struct shut_down_process {
@@ -46,7 +46,7 @@ struct ping_adapter {
 
 /// Runs a health check that does not use Ice, such as a TCP or HTTP check.
 struct check_port {
-  std::optional<descriptor::health_check> check;  ///< nullopt to look only for a warning
+  std::optional<catalog::descriptor::health_check> check;  ///< nullopt to look only for a warning
   /// Whether a passing check should return its warning, if any, in `call_done::text`. Set while the process is
   /// starting.
   bool wants_warning{false};
@@ -54,7 +54,7 @@ struct check_port {
   std::string listed_address{};
   std::string bound_address{};
   bool must_listen_there{false};  ///< if false, not listening on `listed_address` causes only a warning
-  node_protocol::chosen_port listed_ports{};
+  protocol::chosen_port listed_ports{};
 };
 
 /// Reads the last lines of the server's error output.
@@ -87,7 +87,7 @@ struct call_done {
 struct inspection_job {
   link_id link;
   std::uint64_t request{0};
-  node_protocol::inspection content;
+  protocol::inspection content;
   shared_plan server{};              ///< null to inspect the node itself
   catalog::encoded_proxy process{};  ///< the server's Ice.Admin object, for a call to one of its facets
   bool is_removed{false};            ///< the node no longer has the server, so `server` only names its output files
@@ -109,7 +109,7 @@ enum class found_by : std::uint8_t {
 
 struct outgoing {
   link_id link;
-  node_protocol::to_replica message;
+  protocol::to_replica message;
 };
 
 /// The effects that one call of `node::poll_ready` returns. The driver performs the members from `revoked` to
@@ -137,18 +137,18 @@ struct ready {
   std::set<std::string> connected_replicas;
   /// All replicas of the grid. Set together with `wants_search`, but only while the master responds. A replica that is
   /// not listed was removed by an operator, so the driver forgets that replica's locator before it searches.
-  std::vector<node_protocol::member> members;
+  std::vector<protocol::member> members;
   /// The internal endpoints of replicas of another database. The driver forgets each learned (not configured) locator
   /// that has reported one of these replicas.
-  std::set<std::string> strangers;
-  std::vector<node_protocol::reply> local_replies;  ///< the answers to the node's own locator
+  std::set<std::string> foreign_replicas;
+  std::vector<protocol::reply> local_replies;  ///< the answers to the node's own locator
   /// The well-known objects of the servers in the next assignment, and of their replica groups; see `server_notice`.
   std::vector<catalog::encoded_proxy> own_objects;
-  std::vector<node_protocol::server_status> changed_servers;  ///< filled only if `options::is_agent` is set
+  std::vector<protocol::server_status> changed_servers;  ///< filled only if `options::is_agent` is set
   /// Session events for the agent; filled only if `options::is_agent` is set. The agent's outgoing messages do not pass
   /// through `node`: the driver sends them directly.
-  std::vector<node_protocol::session_event> for_agent;
+  std::vector<protocol::session_event> for_agent;
   std::optional<bool> is_drained;  ///< set when an operator has drained or resumed the node
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

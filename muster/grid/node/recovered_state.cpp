@@ -5,13 +5,13 @@
 
 #include "muster/grid/node/protocol/message_codec.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 namespace {
 
 /// Whether the operator has pointed the node at another grid. That is the case if all `configured` addresses are new:
 /// none was configured before, and none belongs to a known replica of `grid`.
-bool names_another_grid(const std::vector<std::string>& configured, const node_protocol::known_grid& grid) {
+bool names_another_grid(const std::vector<std::string>& configured, const protocol::known_grid& grid) {
   auto known = grid.configured;
   for (const auto& replica : grid.replicas) {
     for (const auto& endpoint : ip_endpoints_of(replica.client.view())) {
@@ -30,7 +30,7 @@ result<recovered_state> recall(const result<bytes>& grid_file, const result<byte
     out.events.push_back(event{severity::warning, "grid_forgotten"}.with(
         "message", reason + "; the node will join the grid to which its locator or --join leads"));
   };
-  auto grid = grid_file.and_then(node_protocol::decode_known_grid);
+  auto grid = grid_file.and_then(protocol::decode_known_grid);
   if (!grid) {
     if (grid.error().code == errc::io_error) return fail(grid.error());
     if (grid.error().code != errc::not_found) {
@@ -47,7 +47,7 @@ result<recovered_state> recall(const result<bytes>& grid_file, const result<byte
   } else {
     out.grid = *grid;
   }
-  auto plans = plans_file.and_then(node_protocol::decode_stored_plans);
+  auto plans = plans_file.and_then(protocol::decode_stored_plans);
   if (plans && plans->database == grid->database) out.plans = std::move(plans->servers);
   if (!plans && plans.error().code != errc::not_found) {
     out.events.push_back(event{severity::warning, "plans_not_stored"}.with(
@@ -57,4 +57,4 @@ result<recovered_state> recall(const result<bytes>& grid_file, const result<byte
   return out;
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -2,14 +2,14 @@
 
 #include <utility>
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 revocation_store::revocation_store(context& shared)
     : shared_{shared},
       list_{shared.settings.revoked.value_or(trust::revocations{})},
       file_{shared, event{severity::error, "revocations_not_stored"}} {}
 
-std::vector<std::string> revocation_store::take(link_id link, const node_protocol::revocation_list& message) {
+std::vector<std::string> revocation_store::take(link_id link, const protocol::revocation_list& message) {
   if (!shared_.settings.revoked) return {};
   unanswered_.insert(link);
   auto names = trust::merge(list_, message.entries, shared_.wall_clock_ms());
@@ -30,8 +30,8 @@ void revocation_store::advance() {
   for (const auto link : shared_.effects.closed_links) unanswered_.erase(link);
   if (!file_.is_settled()) return;
   for (const auto link : std::exchange(unanswered_, {})) {
-    shared_.answers.push_back({link, node_protocol::revocation_list{list_}});
+    shared_.answers.push_back({link, protocol::revocation_list{list_}});
   }
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -6,7 +6,7 @@
 
 #include "muster/grid/node/state_file_writer.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Stores the revocations that a node receives from replicas. It answers each `revocation_list` once the revocations
 /// are on disk.
@@ -15,7 +15,7 @@ class revocation_store {
   explicit revocation_store(context& shared);
 
   /// Merges a replica's revocations into the node's list. Returns the names whose certificates are newly revoked.
-  [[nodiscard]] std::vector<std::string> take(link_id link, const node_protocol::revocation_list& message);
+  [[nodiscard]] std::vector<std::string> take(link_id link, const protocol::revocation_list& message);
   /// Writes changed revocations to disk, and then answers the waiting replicas. Call it after each batch of inputs.
   void advance();
   /// Handles the result of a write. Returns false if `done` is for another action.
@@ -29,4 +29,4 @@ class revocation_store {
   std::set<link_id> unanswered_;
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

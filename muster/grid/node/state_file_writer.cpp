@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 void state_file_writer::store(decltype(host_action::content) action) {
   is_stored_ = true;
@@ -26,4 +26,4 @@ bool state_file_writer::handle(const action_done& done) {
   return true;
 }
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

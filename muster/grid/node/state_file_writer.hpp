@@ -6,7 +6,7 @@
 
 #include "muster/grid/node/context.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Keeps one of the node's state files up to date. It runs one write at a time, and retries failed writes.
 class state_file_writer {
@@ -36,4 +36,4 @@ class state_file_writer {
   std::string logged_failure_;
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

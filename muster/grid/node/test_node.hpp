@@ -11,7 +11,7 @@
 #include "muster/grid/node/node.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 
-namespace muster::grid_node {
+namespace muster::grid::node {
 
 /// Returns the proxy "x:tcp -h `host` -p `port`".
 inline catalog::encoded_proxy proxy_at(std::uint8_t port, std::uint8_t host = 'h') {
@@ -21,7 +21,8 @@ inline catalog::encoded_proxy proxy_at(std::uint8_t port, std::uint8_t host = 'h
 }
 
 /// Describes how to run server "s", which has one adapter, "a".
-inline descriptor::server_plan test_plan(descriptor::activation_mode mode = descriptor::activation_mode::on_demand) {
+inline catalog::descriptor::server_plan test_plan(
+    catalog::descriptor::activation_mode mode = catalog::descriptor::activation_mode::on_demand) {
   return {.id = "s",
           .executable = "server",
           .activation = mode,
@@ -31,6 +32,15 @@ inline descriptor::server_plan test_plan(descriptor::activation_mode mode = desc
           .communicators = {{"", {{"Color", "red"}}}}};
 }
 
+/// The surroundings of one part of server "s", for tests of that part without a node.
+struct test_context {
+  explicit test_context(options settings = {}) : shared{std::move(settings), random} {}
+
+  prng random{1};
+  context shared;
+  server_effects effects{"s", shared};
+};
+
 /// A grid node in virtual time. Its actions on the machine, such as spawning a process, are simulated and finish
 /// immediately. The test acts as the replicas and the server "s".
 class test_node {
@@ -39,42 +49,42 @@ class test_node {
       : core{std::move(settings), directories, random, now} {}
 
   /// Opens a session with the replica at `port`, which is the master by default. Sets `link` to the new connection.
-  link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
+  link_id connect(std::uint8_t port, protocol::replica_status status = {.is_master = true},
                   duration session_timeout = {}, found_by origin = found_by::configuration, std::string name = {}) {
     core.handle_replica_found(proxy_at(port), origin, now);
     turn();
     link = new_links.back().link;
     core.handle_connected(link, now);
-    receive(node_protocol::welcome{
-        .replica = std::move(name), .session_timeout = session_timeout, .status = std::move(status)});
+    receive(
+        protocol::welcome{.replica = std::move(name), .session_timeout = session_timeout, .status = std::move(status)});
     return link;
   }
-  void receive(node_protocol::to_node message) {
+  void receive(protocol::to_node message) {
     core.handle_message(link, std::move(message), now);
     turn();
   }
-  void assign(descriptor::server_plan plan) {
+  void assign(catalog::descriptor::server_plan plan) {
     if (new_links.empty()) connect(/*port=*/1);
-    receive(node_protocol::assignment{.is_complete = true, .servers = {std::move(plan)}});
+    receive(protocol::assignment{.is_complete = true, .servers = {std::move(plan)}});
   }
   /// Sends the node a request, and returns the request's id.
-  std::uint64_t ask(node_protocol::command command) {
-    receive(node_protocol::request{++last_request_, std::move(command)});
+  std::uint64_t ask(protocol::command command) {
+    receive(protocol::request{++last_request_, std::move(command)});
     return last_request_;
   }
   void register_server() {
-    ask(node_protocol::register_process{"s", proxy_at(100)});
-    ask(node_protocol::register_adapter{"s", "a", proxy_at(101)});
+    ask(protocol::register_process{"s", proxy_at(100)});
+    ask(protocol::register_adapter{"s", "a", proxy_at(101)});
   }
-  void run_server(descriptor::server_plan plan) {
+  void run_server(catalog::descriptor::server_plan plan) {
     assign(std::move(plan));
-    ask(node_protocol::start_server{"s"});
+    ask(protocol::start_server{"s"});
     register_server();
     steps_.clear();
   }
   /// Assigns the plan as `syncApplicationWithoutRestart` does.
-  void assign_live(descriptor::server_plan plan) {
-    receive(node_protocol::update_notice{.live = {plan.id}});
+  void assign_live(catalog::descriptor::server_plan plan) {
+    receive(protocol::update_notice{.live = {plan.id}});
     assign(std::move(plan));
   }
   void end_process(int exit_code = 0, bool has_leftovers = false) {
@@ -129,7 +139,7 @@ class test_node {
   std::string take_steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
   /// The node's answer to a request: "done", the error message, or "waits" if there is no answer yet.
   [[nodiscard]] std::string outcome(std::uint64_t request) const {
-    for (const auto& reply : sent<node_protocol::reply>(link)) {
+    for (const auto& reply : sent<protocol::reply>(link)) {
       if (reply.request == request) return reply.failure ? reply.failure->message : "done";
     }
     return "waits";
@@ -144,11 +154,9 @@ class test_node {
     }
     return out;
   }
-  [[nodiscard]] node_protocol::server_status reported() const {
-    return sent<node_protocol::report>(link).back().servers.at(0);
-  }
+  [[nodiscard]] protocol::server_status reported() const { return sent<protocol::report>(link).back().servers.at(0); }
   [[nodiscard]] bool subscribes_to(link_id replica) const {
-    const auto subscriptions = sent<node_protocol::subscription>(replica);
+    const auto subscriptions = sent<protocol::subscription>(replica);
     return !subscriptions.empty() && subscriptions.back().is_wanted;
   }
 
@@ -159,8 +167,8 @@ class test_node {
   std::string failing_step;  ///< the name of an action that should fail, such as "spawn"
   std::string hanging_step;  ///< the name of an action that hangs until `recover`, as do the server's later actions
   std::vector<host_action> hung_actions;
-  std::optional<node_protocol::known_grid> stored_grid;
-  node_protocol::stored_plans plans;
+  std::optional<protocol::known_grid> stored_grid;
+  protocol::stored_plans plans;
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;
@@ -170,13 +178,13 @@ class test_node {
   void perform(const host_action& action) {
     if (const auto* store = std::get_if<store_grid>(&action.content)) {
       const bool fails = failing_step == "store grid";
-      if (!fails) stored_grid = node_protocol::decode_known_grid(store->content).value();
+      if (!fails) stored_grid = protocol::decode_known_grid(store->content).value();
       return core.handle_action_done(
           {.ticket = action.ticket, .failure = fails ? std::optional{error{errc::storage_full, "full"}} : std::nullopt},
           now);
     }
     if (const auto* store = std::get_if<store_plans>(&action.content)) {
-      plans = node_protocol::decode_stored_plans(store->content).value();
+      plans = protocol::decode_stored_plans(store->content).value();
       return core.handle_action_done({.ticket = action.ticket}, now);
     }
     if (std::holds_alternative<store_drained>(action.content)) return drain_tickets_.push_back(action.ticket);
@@ -203,4 +211,4 @@ class test_node {
   std::uint64_t last_request_{0};
 };
 
-}  // namespace muster::grid_node
+}  // namespace muster::grid::node

@@ -7,12 +7,12 @@
 
 namespace {
 
-using muster::catalog::encoded_proxy;
-using muster::catalog::set_adapter;
-using muster::catalog::state;
-using muster::registry::adapter_registration;
-using muster::registry::may_register;
-using muster::registry::registration_failure;
+using muster::grid::catalog::encoded_proxy;
+using muster::grid::catalog::set_adapter;
+using muster::grid::catalog::state;
+using muster::grid::registry::adapter_registration;
+using muster::grid::registry::may_register;
+using muster::grid::registry::registration_failure;
 
 encoded_proxy some_proxy() { return encoded_proxy::indirect({.name = "dummy", .category = ""}, /*adapter_id=*/""); }
 
@@ -22,9 +22,9 @@ adapter_registration registration_of(std::string id, std::string group = {}) {
 
 state catalog_with_adapter(std::string id, std::string group = {}) {
   state contents;
-  std::vector<muster::catalog::row> rows;
+  std::vector<muster::grid::catalog::row> rows;
   EXPECT_TRUE(
-      muster::catalog::apply(contents, set_adapter{std::move(id), std::move(group), some_proxy()}, /*serial=*/1, rows));
+      muster::grid::catalog::apply(contents, set_adapter{std::move(id), std::move(group), some_proxy()}, /*serial=*/1, rows));
   return contents;
 }
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 using replication::message;
@@ -32,7 +32,7 @@ TEST(replica_trace, shows_the_opening_and_closing_of_sessions_from_level_2_on_an
 
 TEST(replica_trace, omits_messages_that_carry_changes_or_snapshots) {
   replication::append with_change;
-  with_change.entries.push_back({replication::serial{1}, replication::shared_bytes{bytes{1}}});
+  with_change.entries.push_back({lineage::serial{1}, replication::shared_bytes{bytes{1}}});
   EXPECT_FALSE(is_shown(with_change, /*level=*/9));
   EXPECT_FALSE(is_shown(replication::snapshot_chunk{}, /*level=*/9));
 }
@@ -53,4 +53,4 @@ TEST(replica_trace, names_the_refusing_replica_and_the_reason) {
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

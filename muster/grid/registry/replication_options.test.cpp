@@ -2,13 +2,13 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 using std::chrono::milliseconds;
 
 TEST(replication_options, follow_the_settings) {
-  config::registry_settings settings;
+  daemon::registry_settings settings;
   settings.replica_name = "S";
   settings.start = {};
   settings.replication = {.acknowledge_timeout = milliseconds{1},
@@ -30,7 +30,7 @@ TEST(replication_options, follow_the_settings) {
   EXPECT_EQ(options.heartbeat_interval, milliseconds{2});
   EXPECT_EQ(options.master_silence_timeout, milliseconds{3});
   EXPECT_EQ(options.startup_check_timeout, milliseconds{4});
-  EXPECT_EQ(options.discovery_timeout, milliseconds{4});
+  EXPECT_EQ(options.search_timeout, milliseconds{4});
   EXPECT_EQ(options.active_slaves_min, 5U);
   EXPECT_EQ(options.sessions_max, 6U);
   EXPECT_EQ(options.log_entries_max, 7U);
@@ -41,4 +41,4 @@ TEST(replication_options, follow_the_settings) {
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

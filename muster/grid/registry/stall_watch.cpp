@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/protocol/grid_record.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 void stall_watch::look(instant now) {
   const auto state = replica_.current();
@@ -10,7 +10,7 @@ void stall_watch::look(instant now) {
     pinged_at_ = now;
     return replica_.with_replica([is_pending = is_ping_pending_](const auto&) { *is_pending = false; });
   }
-  if (!state->is_stalled && now - pinged_at_ >= node_protocol::disk_timeout) {
+  if (!state->is_stalled && now - pinged_at_ >= node::protocol::disk_timeout) {
     return replica_.publisher().show_stall(state, /*successor=*/{});
   }
   if (arbiter_ == nullptr || (state->role != replication::role::master && !state->is_stuck())) return;
@@ -20,4 +20,4 @@ void stall_watch::look(instant now) {
   });
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,7 +6,7 @@
 #include "muster/grid/replication/test_cluster.hpp"
 #include "tests/support/sanitized.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -65,7 +65,7 @@ class chaos {
 
   bool is_running(const std::string& name) { return cluster_.at(name).replica != nullptr; }
   bool is_master(const std::string& name) {
-    return is_running(name) && cluster_.at(name).replica->own_role() == role::master;
+    return is_running(name) && cluster_.at(name).replica->basic_status().role == role::master;
   }
   const std::string& random_name() { return names_[random_.below(names_.size())]; }
 
@@ -144,7 +144,8 @@ class chaos {
     confirmed_keys_.insert(proposal->second);
     EXPECT_TRUE(node.machine->published.contains(proposal->second));
     for (const auto& slave : node.replica->status().slaves) {
-      if (slave.active && is_running(slave.name) && cluster_.at(slave.name).replica->master_peer() == node.process) {
+      if (slave.active && is_running(slave.name) &&
+          cluster_.at(slave.name).replica->basic_status().master_peer == node.process) {
         EXPECT_TRUE(cluster_.at(slave.name).machine->published.contains(proposal->second))
             << slave.name << " is active and does not show " << proposal->second;
       }
@@ -180,7 +181,7 @@ class chaos {
   /// acknowledged changes that the slave has, or if two masters have used the same term number.
   bool needs_operator(const std::string& name) {
     return cluster_.is(name, phase::refused) &&
-           cluster_.at(name).replica->status().trouble.find("muster replicas rejoin") != std::string::npos;
+           cluster_.at(name).replica->status().status_message.find("muster replicas rejoin") != std::string::npos;
   }
 
   void converge() {
@@ -217,7 +218,7 @@ class chaos {
       std::string out;
       for (const auto& name : names_) {
         const auto status = cluster_.at(name).replica->status();
-        out += fmt::format("{}: {} at {} {}\n", name, to_string(status.phase), status.history.last, status.trouble);
+        out += fmt::format("{}: {} at {} {}\n", name, to_string(status.phase), status.history.last, status.status_message);
       }
       return out;
     };
@@ -274,4 +275,4 @@ TEST(chaos, keeps_confirmed_changes_and_ends_with_all_replicas_equal) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -4,7 +4,7 @@
 #include "muster/grid/replication/journal/diverged_tail.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -132,14 +132,14 @@ TEST(found_by_simulation, endpoints_that_changed_while_a_session_was_being_opene
   ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
   grid.start(cluster::defaults("A", role::slave));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::opening); }, seconds{5}));
-  grid.at("A").replica->handle_endpoints(text("elsewhere"), grid.now());
+  grid.at("A").replica->handle_report(text("elsewhere"), grid.now());
   const auto is_announced = [&] {
     const auto& replicas = grid.at("M").replicas.replicas;
     return std::ranges::any_of(replicas,
-                               [](const replica_info& replica) { return replica.endpoints == text("elsewhere"); });
+                               [](const replica_info& replica) { return replica.report == text("elsewhere"); });
   };
   EXPECT_TRUE(grid.run_until(is_announced, seconds{10}));
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -14,16 +14,16 @@
 #include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The operator's settings for one replica, and the limits of the protocol.
 struct options {
   std::string name;                      ///< unique among the replicas; not empty
   replication::role role{role::master};  ///< the role at startup, unless the database has a `persisted_role`
-  bytes endpoints;                       ///< how others reach this replica, encoded by the registry
-  /// Turns encoded endpoints into text for log messages. The messages show endpoints because an old master and its
-  /// successor may have the same name. If this function is not set, the messages omit the endpoints.
-  std::function<std::string(byte_view endpoints)> format_endpoints;
+  bytes report;                          ///< this replica's endpoints and state, encoded by the registry
+  /// Turns the endpoints in a report into text for log messages. The messages show endpoints because an old master and
+  /// its successor may have the same name. If this function is not set, the messages omit the endpoints.
+  std::function<std::string(byte_view report)> format_endpoints;
   /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
   /// known terms. A *term* is the numbered period in which one master writes the database.
   bool force{false};
@@ -50,28 +50,28 @@ struct options {
   std::function<bool(release needed)> do_replicas_run{};
   /// The configured endpoints of the grid's replicas. An empty replica bootstraps a grid only after each of them has
   /// answered, unless the bootstrap is forced. An empty replica that starts in the role `master` does not require their
-  /// answers. Unless the list is empty, `replica::handle_locators` replaces it with the resolved addresses.
+  /// answers. Unless the list is empty, `search_events::locators` replaces it with the resolved addresses.
   std::vector<std::string> locators{};
   /// Text to append when a message advises deleting the arbiter's record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};
-  /// Returns whether a replica's disk is nearly full, which the replica publishes along with its encoded endpoints.
+  /// Returns whether a replica's disk is nearly full, which the replica publishes in its report.
   /// Optional, and used only with an arbiter.
-  std::function<bool(byte_view endpoints)> is_short_of_room;
-  /// Returns the version of Muster that a replica publishes along with its encoded endpoints, or an empty string if it
+  std::function<bool(byte_view report)> is_short_of_room;
+  /// Returns the version of Muster that a replica publishes in its report, or an empty string if it
   /// has not published one yet. Optional.
-  std::function<std::string(byte_view endpoints)> read_version{};
-  /// Returns whether two versions of a replica's encoded endpoints differ only in data that is not needed after a
+  std::function<std::string(byte_view report)> read_version{};
+  /// Returns whether two versions of a replica's report differ only in data that is not needed after a
   /// restart. Such a change does not cause a write. Optional.
   std::function<bool(byte_view before, byte_view after)> is_transient_change{};
   version_range versions{supported_versions};
-  /// If set, an empty replica waits for a master or for `replica::handle_bootstrap`. Used only without an arbiter.
+  /// If set, an empty replica waits for a master or for the command to bootstrap. Used only without an arbiter.
   bool can_bootstrap{false};
 
   // Time limits and intervals.
 
   /// A slave takes over when the master has shown no sign of life for this long. The master renews the record five
   /// times within this timeout.
-  duration takeover_timeout{std::chrono::seconds{5}};
+  duration failover_timeout{std::chrono::seconds{5}};
   /// The timeout for each step of a switchover: until the successor has all changes, and until it serves.
   duration handover_timeout{std::chrono::seconds{10}};
   /// Each replica hands over the master role because of a full disk at most once in this time. Otherwise the master
@@ -80,10 +80,10 @@ struct options {
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
   /// How long a slave that searches for a master waits for the answers of other replicas.
-  duration discovery_timeout{std::chrono::seconds{2}};
+  duration search_timeout{std::chrono::seconds{2}};
   /// After a searching slave has found a suitable master, how long it still waits for a master with a higher term to
   /// answer.
-  duration discovery_grace{std::chrono::milliseconds{200}};
+  duration search_grace{std::chrono::milliseconds{200}};
   /// A starting slave serves only once it has caught up, so that it never answers "not found" for an acknowledged
   /// change. These timeouts limit its wait for a master's answer, and then for the catch-up.
   duration startup_search_timeout{std::chrono::seconds{1}};
@@ -138,4 +138,4 @@ struct options {
   std::size_t known_replicas_max{64};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

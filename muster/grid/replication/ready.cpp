@@ -1,6 +1,6 @@
 #include "muster/grid/replication/ready.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 std::string_view to_string(event_kind value) noexcept {
   switch (value) {
@@ -37,4 +37,4 @@ std::string_view to_string(event_kind value) noexcept {
   return "unknown";
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

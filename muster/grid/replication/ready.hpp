@@ -14,14 +14,13 @@
 #include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/strong.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
-/// The number that the caller gives to `replica::handle_proposal` or `replica::handle_barrier`. The `completion`
-/// carries the same number.
+/// The number that the caller gives to a proposal, a barrier or a command. The `completion` carries the same number.
 using ticket = strong<struct ticket_tag, std::uint64_t>;
 
 /// A message to send. `version` is the protocol version in which to encode it.
@@ -45,7 +44,7 @@ struct completion {
 
 /// Asks the driver to send `question` to every replica that it can reach: those that it finds through Ice's default
 /// locator or by multicast discovery, and those in `known_replicas`, which this replica has met before.
-struct discover {
+struct search_request {
   describe question;
   std::vector<replica_info> known_replicas;
   /// The names of former replicas, by host. The core leaves this empty, for its driver to fill in.
@@ -118,9 +117,9 @@ struct ready {
   std::vector<event> events;
   /// The replicas that serve now, if the list has changed. The registry passes their endpoints on to clients.
   std::shared_ptr<const replica_set> replicas;
-  /// A search for replicas to start. Call `handle_discovery_complete` once each replica has answered or is unreachable.
-  /// Otherwise this replica waits for more answers until a timeout.
-  std::optional<discover> discovery;
+  /// A search for replicas to start. Report its progress and its end to `handle_search`. If the end is not reported,
+  /// this replica waits for more answers until a timeout.
+  std::optional<search_request> search;
   /// A request to send to the arbiter. Pass the answer to `handle_arbiter_answer`; no further request comes before
   /// that.
   std::optional<arbiter::request> arbiter_call;
@@ -133,9 +132,9 @@ struct ready {
   std::optional<commit> persist;
 
   [[nodiscard]] bool empty() const noexcept {
-    return messages.empty() && completions.empty() && events.empty() && !replicas && !discovery && !arbiter_call &&
+    return messages.empty() && completions.empty() && events.empty() && !replicas && !search && !arbiter_call &&
            !tail && !saves_database && !persist;
   }
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

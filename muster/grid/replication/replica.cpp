@@ -6,13 +6,14 @@
 
 #include <fmt/format.h>
 
+#include "muster/base/overloaded.hpp"
 #include "muster/grid/replication/checks/copy_checks.hpp"
 #include "muster/grid/replication/recovery/divergence_reports.hpp"
 #include "muster/grid/replication/recovery/redirect_target.hpp"
 #include "muster/grid/replication/recovery/resync.hpp"
 #include "muster/grid/replication/states/commands.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -76,7 +77,7 @@ class replica::state {
     const bool was_paused = now - std::exchange(last_input_time, now) > shared.options.master_silence_timeout;
     if (was_paused && is_replaceable_master()) {
       own_leader()->verify_still_master(now);
-      backlog_ends_at = now + shared.options.discovery_timeout;
+      backlog_ends_at = now + shared.options.search_timeout;
     }
     return !machine.is_halted();
   }
@@ -92,11 +93,24 @@ class replica::state {
                 shared.options.name);
   }
 
-  void run_command(ticket id, instant now, const std::function<result<void>()>& begin) {
-    const auto begun =
-        begin_input(now) ? begin() : fail(errc::unavailable, "replica '{}' has stopped", shared.options.name);
-    if (!begun) shared.complete_command(id, begun);
-    advance(now);
+  [[nodiscard]] result<void> begin_command(ticket id, const operator_command& command, instant now) {
+    return std::visit(
+        overloaded{
+            [&](const operator_commands::promote& asked) { return commands.promote(id, asked.successor, asked.force); },
+            [&](const operator_commands::bootstrap& asked) { return commands.bootstrap(id, asked.force, now); },
+            [&](const operator_commands::rejoin& asked) { return commands.rejoin(id, asked.name, now); },
+            [&](const operator_commands::pause_failover& asked) {
+              return check_not_from_backlog(now).and_then([&] { return commands.pause(id, asked.pauses, now); });
+            }},
+        command);
+  }
+
+  void handle_contact(const contact& outcome, std::uint64_t round) {
+    shared.contacts.handle_contact(outcome, round);
+    if (outcome.known_as != contact::kind::locator || outcome.outcome != reach::answered) return;
+    const auto* const candidate = machine.in<bootstrapping>();
+    if (candidate != nullptr && !candidate->counts_round(round)) return;
+    shared.emptiness.handle_locator_answer(outcome.peer, last_input_time);
   }
 
   /// Returns the leader if it accepts changes. Otherwise completes the ticket `id` with an error, and returns null.
@@ -188,6 +202,13 @@ class replica::state {
     return own_leader() != nullptr && !shared.journal.meta().known_replicas.empty();
   }
 
+  [[nodiscard]] bool accepts_changes() const { return shared.phase() == phase::serving && !machine.condition(); }
+
+  [[nodiscard]] std::string status_message() const {
+    const auto found = most_urgent_condition();
+    return found ? shared.text_of(*found) : "";
+  }
+
   [[nodiscard]] std::optional<condition> most_urgent_condition() const {
     if (auto own = machine.condition()) return own;
     if (const auto& meta = shared.journal.meta(); meta.lost) {
@@ -242,7 +263,7 @@ class replica::state {
     } else if (!is_empty || !check_bootstrap(shared, arbiter, now)) {
       awaits_bootstrap = false;
     } else if (!awaits_bootstrap) {
-      const bool has_found_no_master = shared.phase() == phase::searching && own_follower()->search_end();
+      const bool has_found_no_master = shared.phase() == phase::searching && own_follower()->finder().search_end();
       awaits_bootstrap = has_found_no_master || shared.operation.get<operations::bootstrap>() != nullptr;
       if (awaits_bootstrap) shared.report(event_kind::no_master, "", shared.text_of(bootstrap_wait()));
     }
@@ -306,19 +327,12 @@ void replica::handle_proposal(ticket id, bytes change, instant now) {
 void replica::handle_barrier(ticket id, instant now) {
   if (auto* master = state_->admit_change(id, now)) master->handle_barrier(id, now);
 }
-void replica::handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
-  state_->run_command(id, now, [&] { return state_->commands.promote(id, successor, force); });
-}
-void replica::handle_takeover_pause(ticket id, bool pauses, instant now) {
-  state_->run_command(id, now, [&] {
-    return state_->check_not_from_backlog(now).and_then([&] { return state_->commands.pause(id, pauses, now); });
-  });
-}
-void replica::handle_bootstrap(ticket id, bool force, instant now) {
-  state_->run_command(id, now, [&] { return state_->commands.bootstrap(id, force, now); });
-}
-void replica::handle_rejoin(ticket id, const std::string& name, instant now) {
-  state_->run_command(id, now, [&] { return state_->commands.rejoin(id, name, now); });
+void replica::handle_command(ticket id, const operator_command& command, instant now) {
+  const auto begun = state_->begin_input(now)
+                         ? state_->begin_command(id, command, now)
+                         : fail(errc::unavailable, "replica '{}' has stopped", state_->shared.options.name);
+  if (!begun) state_->shared.complete_command(id, begun);
+  state_->advance(now);
 }
 
 // --- The network and the arbiter ---
@@ -346,32 +360,25 @@ void replica::handle_peer_gone(peer_id peer, instant now) {
 
 void replica::handle_arbiter_answer(const result<arbiter::record>& answer, instant now) {
   if (!state_->begin_input(now)) return;
-  const auto news = state_->arbiter.handle_answer(answer, now);
-  state_->pause.handle_answer(news, now);
-  state_->machine.active().handle_arbiter_answer(news, now);
+  const auto kind = state_->arbiter.handle_answer(answer, now);
+  state_->pause.handle_answer(kind, now);
+  state_->machine.active().handle_arbiter_answer(kind, now);
   state_->arbiter.update_fault(now);
   state_->advance(now);
 }
 
-void replica::handle_discovery_complete(std::uint64_t round, instant now) {
-  if (!state_->begin_input(now)) return;
-  state_->machine.active().handle_discovery_complete(round);
-  handle_tick(now);
+void replica::handle_search(std::uint64_t round, const search_event& progress, instant now) {
+  auto& contacts = state_->shared.contacts;
+  std::visit(overloaded{[&](const search_events::locators& found) { contacts.handle_locators(found.addresses, round); },
+                        [&](const contact& outcome) { state_->handle_contact(outcome, round); },
+                        [&](search_events::slow_lookup) { contacts.handle_slow_lookup(round); },
+                        [&](search_events::complete) {
+                          if (!state_->begin_input(now)) return;
+                          state_->machine.active().handle_search_complete(round);
+                          handle_tick(now);
+                        }},
+             progress);
 }
-
-void replica::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
-  state_->shared.contacts.handle_locators(std::move(addresses), round);
-}
-
-void replica::handle_contact(const contact& outcome, std::uint64_t round) {
-  state_->shared.contacts.handle_contact(outcome, round);
-  if (outcome.known_as != contact::kind::locator || outcome.outcome != reach::answered) return;
-  const auto* const candidate = state_->machine.in<bootstrapping>();
-  if (candidate != nullptr && !candidate->counts_round(round)) return;
-  state_->shared.emptiness.handle_locator_answer(outcome.peer, state_->last_input_time);
-}
-
-void replica::handle_slow_lookup(std::uint64_t round) noexcept { state_->shared.contacts.handle_slow_lookup(round); }
 
 void replica::forget_replica(const replica_info& known, instant now) {
   state_->shared.journal.forget_replica(known, now);
@@ -383,11 +390,11 @@ void replica::forget_address(const replica_info& known, instant now) {
 
 void replica::set_last_choices(std::set<std::string> names) { state_->shared.last_choices = std::move(names); }
 
-void replica::handle_endpoints(bytes endpoints, instant now) {
-  if (state_->shared.endpoints == endpoints) return;
-  state_->shared.endpoints = std::move(endpoints);
+void replica::handle_report(bytes report, instant now) {
+  if (state_->shared.own_report == report) return;
+  state_->shared.own_report = std::move(report);
   if (state_->own_leader() != nullptr) state_->shipper.refresh_replica_set(now);
-  if (auto* slave = state_->own_follower()) slave->announce_endpoints(now);
+  if (auto* slave = state_->own_follower()) slave->announce_report(now);
   state_->advance(now);
 }
 
@@ -404,9 +411,8 @@ void replica::handle_later_term(std::optional<std::string> evidence, instant now
 
 // --- The disk and the clock ---
 
-void replica::set_digest(std::optional<std::uint64_t> digest) noexcept { state_->shared.digest = digest; }
-
-void replica::handle_committed(const result<void>& outcome, instant now) {
+void replica::handle_committed(const result<void>& outcome, std::optional<std::uint64_t> digest, instant now) {
+  state_->shared.digest = digest;
   const bool is_running = state_->begin_input(now);
   const write_purpose purpose = state_->shared.end_write(outcome, now);
   // A halted replica ignores a committed role. It still handles committed data, so that readers see what is on disk.
@@ -416,7 +422,7 @@ void replica::handle_committed(const result<void>& outcome, instant now) {
   if (!outcome && outcome.error().code == errc::io_error) {
     const conditions::storage_failed cause{outcome.error().message};
     state_->interrupt_commands();
-    state_->machine.halt({own_role(), phase::failed, cause}, refusal::storage,
+    state_->machine.halt({state_->shared.role(), phase::failed, cause}, refusal::storage,
                          {errc::unavailable, state_->shared.text_of(cause)}, now);
   }
   state_->advance(now);
@@ -439,10 +445,10 @@ void replica::handle_tick(instant now) {
 void replica::handle_stop(instant now) {
   if (state_->machine.is_halted()) return;
   state_->interrupt_commands();
-  state_->machine.halt({own_role(), current_phase()}, refusal::session_unwanted,
+  state_->machine.halt({state_->shared.role(), state_->shared.phase()}, refusal::session_unwanted,
                        {errc::unavailable, fmt::format("replica '{}' is shutting down", state_->shared.options.name)},
                        now);
-  if (state_->shared.journal.flush_due() != instant_never && current_phase() != phase::copying) state_->flush();
+  if (state_->shared.journal.flush_due() != instant_never && state_->shared.phase() != phase::copying) state_->flush();
 }
 
 ready replica::poll_ready(instant now) {
@@ -464,61 +470,49 @@ instant replica::next_deadline() const {
 
 // --- Queries ---
 
-role replica::own_role() const noexcept { return state_->shared.role(); }
-phase replica::current_phase() const noexcept { return state_->shared.phase(); }
 const history& replica::history() const noexcept { return state_->shared.history(); }
 const durable_meta& replica::meta() const noexcept { return state_->shared.journal.meta(); }
+bool replica::is_active_slave(peer_id peer) const { return state_->shipper.is_active(peer); }
 
-bool replica::has_database() const noexcept { return history().has_database(); }
-bool replica::is_catching_up_after_start() const noexcept {
-  if (state_->machine.is_halted()) return own_role() == role::slave;  // a slave must not begin to serve during shutdown
-  return state_->own_follower() != nullptr && state_->own_follower()->is_catching_up_after_start();
+basic_status replica::basic_status() const {
+  const auto& shared = state_->shared;
+  const auto& terms = shared.history().terms;
+  replication::basic_status out;
+  out.role = shared.role();
+  out.phase = shared.phase();
+  out.has_database = shared.history().has_database();
+  out.accepts_changes = state_->accepts_changes();
+  out.has_queued_proposals = state_->own_leader() != nullptr && state_->own_leader()->has_queued_proposals();
+  if (const auto& better = state_->redirect.target()) out.better_replica = &*better;
+  out.is_stale = out.phase == phase::stepped_down || out.better_replica != nullptr || shared.higher_term;
+  out.awaits_bootstrap = state_->awaits_bootstrap;
+  out.is_just_restored = shared.memory.has_started_restored ||
+                         (terms.current().is_begun_by_copy() && terms.term_of(history().last) != terms.current());
+  out.has_storage_refusal = shared.storage_refusal.has_value();
+  out.last_contact = shared.memory.last_contact;
+  if (auto* const slave = state_->machine.in<following>()) {
+    out.is_catching_up_after_start = slave->follower().is_catching_up_after_start();
+    out.is_partitioned = slave->is_partitioned();
+    out.master = slave->follower().master();
+    out.master_peer = slave->follower().master_peer();
+  }
+  // A slave must not begin to serve during shutdown.
+  if (state_->machine.is_halted()) out.is_catching_up_after_start = out.role == role::slave;
+  return out;
 }
-bool replica::accepts_changes() const noexcept {
-  return current_phase() == phase::serving && !state_->machine.condition();
-}
-bool replica::can_acknowledge(instant now) const {
+
+health_status replica::health(instant now) const {
   // Ignore a rejected write after this time, so that callers try again. Only a successful change can show that the disk
   // has space again.
   constexpr duration refusal_memory = std::chrono::seconds{10};
   const auto& shared = state_->shared;
-  return accepts_changes() && state_->shipper.active_count() >= shared.options.active_slaves_min &&
-         (!shared.storage_refusal || shared.storage_refusal->at < now - refusal_memory);
+  return {.status_message = state_->status_message(),
+          .can_acknowledge = state_->accepts_changes() &&
+                             state_->shipper.active_count() >= shared.options.active_slaves_min &&
+                             (!shared.storage_refusal || shared.storage_refusal->at < now - refusal_memory),
+          .recent_refusals = state_->shipper.recent_refusals(now),
+          .open_conflicts = state_->divergences.current(now)};
 }
-bool replica::is_stale() const noexcept {
-  return current_phase() == phase::stepped_down || better_replica() || state_->shared.higher_term;
-}
-const std::optional<self_description>& replica::better_replica() const noexcept { return state_->redirect.target(); }
-bool replica::is_partitioned() const noexcept {
-  const auto* const slave = state_->machine.in<following>();
-  return slave != nullptr && slave->is_partitioned();
-}
-bool replica::awaits_bootstrap() const noexcept { return state_->awaits_bootstrap; }
-instant replica::last_contact() const noexcept { return state_->shared.memory.last_contact; }
-bool replica::has_queued_proposals() const noexcept {
-  return state_->own_leader() != nullptr && state_->own_leader()->has_queued_proposals();
-}
-std::optional<replica_info> replica::current_master() const { return state_->current_master(); }
-const std::vector<replica_info>& replica::known_replicas() const noexcept {
-  return state_->shared.journal.meta().known_replicas;
-}
-std::optional<peer_id> replica::master_peer() const {
-  return state_->own_follower() != nullptr ? state_->own_follower()->master_peer() : std::nullopt;
-}
-bool replica::is_active_slave(peer_id peer) const { return state_->shipper.is_active(peer); }
-std::optional<peer_id> replica::slave_peer(std::string_view name) const { return state_->shipper.peer_of(name); }
-std::map<std::string, std::string> replica::recent_refusals(instant now) const {
-  return state_->shipper.recent_refusals(now);
-}
-std::map<std::string, std::string> replica::open_conflicts(instant now) const {
-  return state_->divergences.current(now);
-}
-bool replica::is_just_restored() const {
-  const term current = history().terms.current();
-  return state_->shared.memory.has_started_restored ||
-         (current.is_begun_by_copy() && history().terms.term_of(history().last) != current);
-}
-bool replica::has_storage_trouble() const noexcept { return state_->shared.storage_refusal.has_value(); }
 
 status replica::status() const {
   const auto& shared = state_->shared;
@@ -533,8 +527,8 @@ status replica::status() const {
   out.waiting_proposals = state_->own_leader() != nullptr ? state_->own_leader()->unanswered_count() : 0;
   out.slaves = shipper.slaves();
   if (shared.is_master_now()) out.master_name = shared.options.name;
-  if (auto master = current_master()) out.master_name = std::move(master->name);
-  out.trouble = trouble();
+  if (auto master = state_->current_master()) out.master_name = std::move(master->name);
+  out.status_message = state_->status_message();
   out.unasked = shared.memory.unasked;
   if (!state_->arbiter.is_unreachable()) out.record = state_->arbiter.record();
   if (out.record) out.in_sync = out.record->names();
@@ -545,9 +539,4 @@ status replica::status() const {
   return out;
 }
 
-std::string replica::trouble() const {
-  const auto found = state_->most_urgent_condition();
-  return found ? state_->shared.text_of(*found) : "";
-}
-
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

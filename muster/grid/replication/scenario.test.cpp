@@ -10,7 +10,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -198,7 +198,7 @@ class script {
 
   std::string phase_of(const std::string& name) {
     const auto& node = cluster_.at(name);
-    return node.replica ? std::string{to_string(node.replica->current_phase())} : "down";
+    return node.replica ? std::string{to_string(node.replica->basic_status().phase)} : "down";
   }
 
   void show() {
@@ -213,7 +213,8 @@ class script {
         content += fmt::format(" {}={}", key, value.value);
       }
       out_ += fmt::format("{}: {} {}, term {}, changes {}, acknowledged {}:{}\n", name,
-                          to_string(node.replica->own_role()), phase_of(name), own_history.terms.current().number,
+                          to_string(node.replica->basic_status().role), phase_of(name),
+                          own_history.terms.current().number,
                           own_history.last, own_history.acknowledged, content);
     }
   }
@@ -267,4 +268,4 @@ TEST(scenarios, produce_their_recorded_output) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -7,10 +7,10 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// An immutable snapshot of the replicated state, which is read in chunks. It shares its structure with the live state,
 /// so it costs little memory and blocks nothing. In particular, it keeps no read transaction of the store open.
@@ -70,4 +70,4 @@ class state_machine {
   virtual void install(std::unique_ptr<snapshot_sink> sink) = 0;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,10 +6,10 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/shared_bytes.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A write to one row of the stored state. Without a value it erases the row, which need not exist.
 struct row_write {
@@ -67,8 +67,8 @@ class load_visitor {
   [[nodiscard]] virtual result<void> log(serial number, byte_view change) = 0;
 };
 
-/// The interface to the durable storage of a replica. Implemented by `os::lmdb_store`, the simulated disk and the
-/// tests. After `load`, called only on the thread that runs the replica.
+/// The interface to the durable storage of a replica. Implemented by `replication::lmdb_store`, the simulated disk and
+/// the tests. After `load`, called only on the thread that runs the replica.
 class store {
  public:
   virtual ~store() = default;
@@ -87,4 +87,4 @@ class store {
   [[nodiscard]] virtual std::optional<std::uint64_t> digest() const { return std::nullopt; }
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -23,7 +23,7 @@
 #include "muster/grid/replication/replica.hpp"
 #include "muster/grid/replication/test_machine.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 
 /// Several replicas, under virtual time, on a simulated network with configurable faults. Messages are encoded, framed
 /// and decoded as in production. The same seed and the same calls give the same run.
@@ -68,7 +68,7 @@ class cluster {
     options out;
     out.name = std::move(name);
     out.role = own_role;
-    out.endpoints = text("at-" + out.name);
+    out.report = text("at-" + out.name);
     return out;
   }
 
@@ -179,14 +179,17 @@ class cluster {
   std::uint64_t promote(const std::string& name, const std::string& successor) {
     const std::uint64_t number = ++last_ticket_;
     node& target = nodes_.at(name);
-    deliver(target,
-            [=, this, &target] { target.replica->handle_promotion(ticket{number}, successor, /*force=*/false, now_); });
+    deliver(target, [=, this, &target] {
+      target.replica->handle_command(ticket{number}, operator_commands::promote{successor}, now_);
+    });
     return number;
   }
   std::uint64_t bootstrap(const std::string& name, bool force = false) {
     const std::uint64_t number = ++last_ticket_;
     node& target = nodes_.at(name);
-    deliver(target, [=, this, &target] { target.replica->handle_bootstrap(ticket{number}, force, now_); });
+    deliver(target, [=, this, &target] {
+      target.replica->handle_command(ticket{number}, operator_commands::bootstrap{force}, now_);
+    });
     return number;
   }
   /// Like `propose`, but changes nothing. The answer comes once every earlier proposal is refused or has reached all
@@ -231,7 +234,7 @@ class cluster {
   }
 
   [[nodiscard]] bool is(const std::string& name, phase expected) {
-    return nodes_.at(name).replica && nodes_.at(name).replica->current_phase() == expected;
+    return nodes_.at(name).replica && nodes_.at(name).replica->basic_status().phase == expected;
   }
   [[nodiscard]] bool reported(const std::string& name, event_kind kind) {
     return std::ranges::any_of(nodes_.at(name).events, [&](const event& event) { return event.kind == kind; });
@@ -286,7 +289,7 @@ class cluster {
         target.events.push_back(std::move(event));
       }
       if (effects.replicas) target.replicas = *effects.replicas;
-      if (effects.discovery) ask_all(target, *effects.discovery);
+      if (effects.search) ask_all(target, *effects.search);
       if (effects.arbiter_call && serve_arbiter) call_arbiter(target, *effects.arbiter_call);
       if (effects.tail) {
         target.tails.push_back(*effects.tail);
@@ -315,11 +318,10 @@ class cluster {
 
   void store(node& target, commit step) {
     const auto outcome = target.disk.commit(std::move(step));
-    target.replica->set_digest(target.disk.digest());
-    target.replica->handle_committed(outcome, now_);
+    target.replica->handle_committed(outcome, target.disk.digest(), now_);
   }
 
-  void ask_all(node& target, const discover& ask) {
+  void ask_all(node& target, const search_request& ask) {
     bool all_reachable = true;
     for (auto& [name, other] : nodes_) {
       if (other.process && name != target.name) {
@@ -332,7 +334,8 @@ class cluster {
       // timer: all answers arrive within twice the maximum delay.
       timers_.emplace_back(
           now_ + 2 * faults.delay_max + std::chrono::microseconds{1}, [this, &target, round = ask.question.round] {
-            deliver(target, [this, &target, round] { target.replica->handle_discovery_complete(round, now_); });
+            deliver(target,
+                    [this, &target, round] { target.replica->handle_search(round, search_events::complete{}, now_); });
           });
     }
   }
@@ -416,7 +419,7 @@ class cluster {
       target.replica->handle_message(from, message, now_);
       // In `options::locators`, a replica's name stands for its address.
       if (const auto* answer = std::get_if<description>(&message)) {
-        target.replica->handle_contact({.peer = answer->from.name}, answer->round);
+        target.replica->handle_search(answer->round, contact{.peer = answer->from.name}, now_);
       }
     });
   }
@@ -434,4 +437,4 @@ class cluster {
   std::uint64_t last_ticket_{0};
 };
 
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -14,7 +14,7 @@
 #include "muster/grid/replication/state_machine.hpp"
 
 /// For tests: a minimal state machine and store.
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 
 inline bytes text(std::string_view content) { return {content.begin(), content.end()}; }
 inline std::string text(byte_view content) { return {content.begin(), content.end()}; }
@@ -138,6 +138,7 @@ class memory_store final : public store {
   std::optional<error> commit_error;  ///< if set, every step fails with this error
   int steps{0};                       ///< the successful steps, without those of kind `replacement_rows`
   bool is_short_of_space{false};      ///< if set, log entries below `commit::log_needed_from` are erased
+  bool has_digest{true};
 
   result<void> commit(replication::commit&& step) override {
     if (commit_error) {
@@ -168,6 +169,7 @@ class memory_store final : public store {
   }
 
   [[nodiscard]] std::optional<std::uint64_t> digest() const override {
+    if (!has_digest) return std::nullopt;
     std::uint64_t sum = 0;
     for (const auto& [key, value] : live_copy.rows) sum += row_checksum(key.first, key.second, value);
     return sum;
@@ -187,4 +189,4 @@ class memory_store final : public store {
   }
 };
 
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

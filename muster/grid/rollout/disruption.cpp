@@ -5,7 +5,7 @@
 
 #include <fmt/ranges.h>
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 namespace {
 
 /// The state that the instance will have once other operations have stopped the servers in `pending`.
@@ -68,4 +68,4 @@ std::string to_string(const outage& found) {
                      found.service, causes.empty() ? "" : fmt::format(" ({})", fmt::join(causes, ", ")));
 }
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

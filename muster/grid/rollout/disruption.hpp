@@ -8,7 +8,7 @@
 #include <vector>
 
 /// The rule that protects the last instance of a service. It resembles a Kubernetes disruption budget of one.
-namespace muster::rollout {
+namespace muster::grid::rollout {
 
 /// Whether an instance can serve callers, ordered from worst to best.
 enum class availability : std::uint8_t {
@@ -63,4 +63,4 @@ struct outage {
 /// Names the service, its last server, and the first few of the unavailable instances.
 [[nodiscard]] std::string to_string(const outage& found);
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 namespace {
 
 constexpr auto a_restart = disruption::kind::restart;
@@ -65,4 +65,4 @@ TEST(an_outage, names_at_most_five_unavailable_instances) {
 }
 
 }  // namespace
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

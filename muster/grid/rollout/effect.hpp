@@ -7,7 +7,7 @@
 
 #include "muster/grid/rollout/grid_view.hpp"
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 
 enum class action : std::uint8_t {
   // The first five actions write a change to the database (see `stores_change`). Except for `store_record`, they also
@@ -61,4 +61,4 @@ struct ending {
   bool is_unfinished{false};  ///< the rollout is interrupted, or is left to the next master
 };
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

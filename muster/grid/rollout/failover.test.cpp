@@ -2,7 +2,7 @@
 
 #include "muster/grid/rollout/scripted_grid.test.hpp"
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 namespace {
 
 struct rollout_case {
@@ -64,4 +64,4 @@ TEST(any_rollout, ends_in_the_same_way_wherever_its_master_is_replaced) {
 }
 
 }  // namespace
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/rollout_log.hpp"
 #include "muster/grid/rollout/disruption.hpp"
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 
 using record = catalog::rollout_record;
 
@@ -64,4 +64,4 @@ class grid_view {
   [[nodiscard]] virtual bool may_lack_steps(const record& progress) const = 0;
 };
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "muster/grid/rollout/obstacle.hpp"
+#include "muster/grid/rollout/blocker.hpp"
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 namespace {
 
 bool is_away(const record::step& step, const grid_view& grid) {
@@ -15,7 +15,7 @@ bool is_away(const record::step& step, const grid_view& grid) {
 bool misses_node(const record& progress, const scope& changes, const grid_view& grid) {
   const auto away = std::ranges::count_if(progress.steps, [&](const auto& step) { return is_away(step, grid); });
   if (away == 0 || progress.allows_down_nodes) return false;
-  return away == std::ssize(progress.steps) || predict_obstacle(progress, changes, grid);
+  return away == std::ssize(progress.steps) || predict_blocker(progress, changes, grid);
 }
 
 }  // namespace
@@ -111,4 +111,4 @@ std::optional<std::size_t> find_lost_spare(const record& progress, const scope& 
   return static_cast<std::size_t>(lost - progress.steps.begin());
 }
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

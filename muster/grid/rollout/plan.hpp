@@ -7,7 +7,7 @@
 #include "muster/grid/rollout/grid_view.hpp"
 
 /// The decisions of a rollout that depend only on its record and on the state of the grid.
-namespace muster::rollout {
+namespace muster::grid::rollout {
 
 /// Derives the rollout's direction from its record. The stored format has no field for it: a rollout is rolling back if
 /// its `failure` is set.
@@ -37,4 +37,4 @@ void leave_out(record& progress, std::size_t index);
 [[nodiscard]] std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes,
                                                          const grid_view& grid);
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

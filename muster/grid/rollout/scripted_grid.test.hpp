@@ -8,9 +8,9 @@
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
-#include "muster/grid/rollout/machine.hpp"
+#include "muster/grid/rollout/state_machine.hpp"
 
-namespace muster::rollout {
+namespace muster::grid::rollout {
 
 /// One service, its database and its master. Each server runs on a node of the same name. An update goes from version 1
 /// to version 2, and version 0 means that a server is not deployed. Effects are carried out at once.
@@ -43,7 +43,7 @@ class scripted_grid final : public grid_view {
   }
   /// What would make the master reject the rollout; empty if nothing would.
   [[nodiscard]] std::string predict(record options = {}) const {
-    const auto found = predict_obstacle(plan(std::move(options), changes_.target, *this).value(), changes_, *this);
+    const auto found = predict_blocker(plan(std::move(options), changes_.target, *this).value(), changes_, *this);
     return found ? to_string(*found) : "";
   }
   /// The successor knows only what is stored.
@@ -125,7 +125,7 @@ class scripted_grid final : public grid_view {
   bool is_forced{false};
   instant now{};
   std::optional<record> stored;
-  std::optional<machine> master;
+  std::optional<state_machine> master;
   std::optional<effect> pending;
 
  private:
@@ -177,4 +177,4 @@ class scripted_grid final : public grid_view {
   scope changes_;
 };
 
-}  // namespace muster::rollout
+}  // namespace muster::grid::rollout

@@ -4,7 +4,7 @@
 #include <array>
 #include "muster/base/url.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 /// Whether the address is link-local. Cloud metadata services hand out credentials at such addresses. AWS uses
@@ -51,7 +51,7 @@ catalog::check_origin origin_of(std::string_view caller, const machine& own) {
 }
 
 result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin, const machine& own,
-                      const config::service_settings& settings) {
+                      const daemon::service_settings& settings) {
   if (auto allowed = check_not_metadata(target); !allowed) return allowed;
   const bool shares_machine = !origin.machine.empty() && origin.machine == own.name;
   if (target.is_loopback() && !shares_machine) {
@@ -69,7 +69,7 @@ result<void> may_call(const config::ip_address& target, const catalog::check_ori
 }
 
 result<void> agent_may_call(const config::ip_address& target, std::uint16_t port, const catalog::check_origin& origin,
-                            const machine& own, const config::service_settings& settings,
+                            const machine& own, const daemon::service_settings& settings,
                             const forbidden_targets& forbidden) {
   if (auto allowed = check_not_metadata(target); !allowed) return allowed;
   if (is_link_local(target)) {
@@ -96,4 +96,4 @@ result<void> agent_may_call(const config::ip_address& target, std::uint16_t port
               to_text(target));
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -8,7 +8,7 @@
 
 /// Decides which addresses the master and the agents may connect to for health checks. Without these rules, a caller
 /// could register a check to reach an address that it cannot reach itself (SSRF).
-namespace muster::services {
+namespace muster::grid::services {
 
 /// The machine on which this replica runs.
 struct machine {
@@ -24,7 +24,7 @@ struct machine {
 
 /// Checks that a replica may connect to `target` for a check. Fails with `permission_denied` and the reason.
 [[nodiscard]] result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin,
-                                    const machine& own, const config::service_settings& settings);
+                                    const machine& own, const daemon::service_settings& settings);
 
 /// The targets that an agent's health checks must not connect to. The arbiter is forbidden even if a caller on the
 /// agent's machine has registered the check.
@@ -39,6 +39,6 @@ struct forbidden_targets {
 /// check was registered from the agent's own machine.
 [[nodiscard]] result<void> agent_may_call(const config::ip_address& target, std::uint16_t port,
                                           const catalog::check_origin& origin, const machine& own,
-                                          const config::service_settings& settings, const forbidden_targets& forbidden);
+                                          const daemon::service_settings& settings, const forbidden_targets& forbidden);
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -2,12 +2,12 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 const machine first_master{"first", {*config::parse_ip_address("10.0.0.1")}};
 
-bool calls(std::string_view target, std::string_view caller, const config::service_settings& settings = {},
+bool calls(std::string_view target, std::string_view caller, const daemon::service_settings& settings = {},
            const machine& master = first_master) {
   return may_call(config::parse_ip_address(target).value(), origin_of(caller, first_master), master, settings)
       .has_value();
@@ -21,7 +21,7 @@ TEST(the_master, calls_only_the_callers_machine_by_default) {
 }
 
 TEST(the_master, calls_its_loopback_only_for_a_caller_on_its_machine) {
-  const config::service_settings open{.check_networks = {*config::parse_ip_network("0.0.0.0/0"), config::ip_network{}}};
+  const daemon::service_settings open{.check_networks = {*config::parse_ip_network("0.0.0.0/0"), config::ip_network{}}};
   for (const auto* target : {"localhost", "127.1.2.3", "::1", "0.0.0.0", "::", "::ffff:127.0.0.1"}) {
     EXPECT_TRUE(calls(target, "10.0.0.1")) << target;
     EXPECT_FALSE(calls(target, "10.0.0.2", open)) << target;
@@ -31,7 +31,7 @@ TEST(the_master, calls_its_loopback_only_for_a_caller_on_its_machine) {
 }
 
 TEST(the_master, calls_exactly_the_networks_that_are_listed) {
-  const config::service_settings listed{
+  const daemon::service_settings listed{
       .checks_callers = false,
       .check_networks = {*config::parse_ip_network("172.16.0.0/12"), *config::parse_ip_network("::/0")}};
   EXPECT_TRUE(calls("172.31.255.255", "10.0.0.2", listed));
@@ -47,7 +47,7 @@ const catalog::check_origin elsewhere{};
 
 bool agent_calls(std::string_view target, std::uint16_t port, const catalog::check_origin& origin,
                  const std::vector<std::string>& networks = {"0.0.0.0/0", "::/0"}) {
-  config::service_settings settings;
+  daemon::service_settings settings;
   for (const auto& network : networks) settings.check_networks.push_back(config::parse_ip_network(network).value());
   const forbidden_targets forbidden{{"http://10.0.0.9:2379", "https://10.0.0.8"}, /*own_ports=*/{8500}};
   return agent_may_call(config::parse_ip_address(target).value(), port, origin, first_master, settings, forbidden)
@@ -90,4 +90,4 @@ TEST(an_agents_check, calls_other_machines_only_in_the_listed_networks) {
 }
 
 }  // namespace
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -3,7 +3,7 @@
 #include <string>
 #include "muster/base/ascii.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 std::string id_key_of(const catalog::registration& record) {
@@ -46,4 +46,4 @@ result<void> claims::check(const catalog::registration& record) const {
 
 std::string_view claims::id_in(std::string_view key) { return key.substr(0, key.rfind('\n')); }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -5,7 +5,7 @@
 #include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// The instance ids and service names that are reserved for deployed servers. Instances that register themselves,
 /// including dynamic adapters and actors, may not use them. Each map's value is the number of deployed instances that
@@ -31,4 +31,4 @@ struct claims {
   [[nodiscard]] static std::string_view id_in(std::string_view key);
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -8,7 +8,7 @@
 #include "muster/base/service_instance.hpp"
 #include "muster/grid/catalog/named_map.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 struct cluster_member {
   std::string name;
@@ -39,4 +39,4 @@ struct cluster_state {
   catalog::named_map<actor_offer> offers{};
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::services {
+namespace muster::grid::services {
 
 std::vector<catalog::check_definition*> checks_in(catalog::service_edit& edit) {
   if (auto* added = std::get_if<catalog::put_check>(&edit)) return {&added->check.definition};
@@ -39,4 +39,4 @@ bool is_removal(const catalog::service_edit& edit) {
          std::holds_alternative<catalog::deregister_external>(edit);
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

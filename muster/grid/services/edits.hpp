@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/state.hpp"
 
 /// Functions that inspect a `service_edit`, shared by replicas and agents.
-namespace muster::services {
+namespace muster::grid::services {
 
 /// The id of the check that an agent adds to its host while the machine no longer has the agent's advertised address.
 inline constexpr std::string_view address_check_id = "machineAddress";
@@ -24,4 +24,4 @@ inline constexpr std::string_view address_check_id = "machineAddress";
 /// Whether the edit is a removal. Such an edit has reached its goal if its target does not exist.
 [[nodiscard]] bool is_removal(const catalog::service_edit& edit);
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/state_editor.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 /// The prefix of the names of the applications that `add_to` creates. It cannot collide with a deployed name, because
@@ -31,18 +31,20 @@ bool is_free_for_adapter(const catalog::state& stored, const std::string& id) {
 }
 
 std::string service_name_of(const IceGrid::ServerDescriptor& server) {
-  return descriptor::read_service_properties(server).value_or(service_instance{}).name;
+  return catalog::descriptor::read_service_properties(server).value_or(service_instance{}).name;
 }
 
 /// Adds the server in `entries` to `grid` as running, together with those active adapters that `entries` lists.
-void add_activity(const descriptor::contents& entries, node_protocol::server_status status,
+void add_activity(const catalog::descriptor::contents& entries, node::protocol::server_status status,
                   deployment::grid_state& grid) {
   const auto& server = entries.servers.front();
   status.id = server.id;
   grid.activity.servers.set(new locator::server_activity{server.id, /*in_is_enabled=*/true, locator::startability::none,
                                                          /*in_load_factor=*/1});
   for (const auto& [id, proxy] : status.adapters) {
-    if (proxy.is_null() || std::ranges::count(entries.adapters, id, &descriptor::adapter_entry::id) == 0) continue;
+    if (proxy.is_null() || std::ranges::count(entries.adapters, id, &catalog::descriptor::adapter_entry::id) == 0) {
+      continue;
+    }
     const auto record = catalog::adapter::make(id, /*replica_group=*/"", proxy.content(), /*row_key=*/0);
     grid.activity.adapters.set(record);
     if (!status.condition.check_failure.empty()) grid.activity.failing_adapters.set(record);
@@ -52,7 +54,7 @@ void add_activity(const descriptor::contents& entries, node_protocol::server_sta
 
 }  // namespace
 
-bool kept_programs::is_kept(const descriptor::server_entry& server) noexcept {
+bool kept_programs::is_kept(const catalog::descriptor::server_entry& server) noexcept {
   return server.application.starts_with(kept_mark);
 }
 
@@ -65,16 +67,17 @@ bool kept_programs::add_to(catalog::state& stored, deployment::grid_state& grid)
 }
 
 void kept_programs::follow_nodes(const deployment::grid_state& grid) {
-  observation::for_each_changed(told_, grid.missing_changes, [this](std::string_view name, const auto* told) {
-    const std::string node{name};
-    if (std::erase_if(programs_, [&](const auto& entry) { return entry.second.node == node; }) != 0) {
-      are_owners_current_ = false;
-    }
-    if (told == nullptr) return;
-    for (const auto& [id, names] : told->value->kept_names) {
-      if (programs_.size() < servers_max) programs_[{node, id}] = {id, node, names};
-    }
-  });
+  deployment::observation::for_each_changed(
+      told_, grid.missing_changes, [this](std::string_view name, const auto* told) {
+        const std::string node{name};
+        if (std::erase_if(programs_, [&](const auto& entry) { return entry.second.node == node; }) != 0) {
+          are_owners_current_ = false;
+        }
+        if (told == nullptr) return;
+        for (const auto& [id, names] : told->value->kept_names) {
+          if (programs_.size() < servers_max) programs_[{node, id}] = {id, node, names};
+        }
+      });
   told_ = grid.missing_changes;
 }
 
@@ -115,12 +118,12 @@ void kept_programs::add_program(const program& kept, catalog::state& stored, dep
   const bool is_listed =
       namesake != nullptr && namesake->entry.node == kept.node && service_name_of(*namesake->entry.server) == service;
   if (is_listed || !take_name(service, kept.names.application)) server->propertySet.properties.clear();
-  auto entries = std::make_shared<descriptor::contents>();
+  auto entries = std::make_shared<catalog::descriptor::contents>();
   entries->servers.push_back({.id = id,
                               .node = kept.node,
                               .server = server,
                               .application = kept_mark + id,
-                              .encoded = std::make_shared<const bytes>(descriptor::encode(server))});
+                              .encoded = std::make_shared<const bytes>(catalog::descriptor::encode(server))});
 
   // The adapters and groups that the server's well-known objects may refer to.
   std::set<std::string, std::less<>> targets;
@@ -154,4 +157,4 @@ void kept_programs::add_program(const program& kept, catalog::state& stored, dep
   }
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/state.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// Lets clients find the *kept* servers, which nodes still run although the database lacks their deployment
 /// (`missing_changes::kept_servers`). It adds them to copies of the catalog and of the nodes' state, which are never
@@ -29,13 +29,13 @@ class kept_programs {
   bool add_to(catalog::state& stored, deployment::grid_state& grid);
 
   /// Whether `add_to` created this entry, for a server that still runs although the database lacks it.
-  [[nodiscard]] static bool is_kept(const descriptor::server_entry& server) noexcept;
+  [[nodiscard]] static bool is_kept(const catalog::descriptor::server_entry& server) noexcept;
 
  private:
   struct program {
     std::string id;
     std::string node;
-    node_protocol::server_names names;
+    node::protocol::server_names names;
   };
 
   void follow_nodes(const deployment::grid_state& grid);
@@ -54,4 +54,4 @@ class kept_programs {
   bool are_owners_current_{false};
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 using catalog::adapter_verdict;
@@ -37,12 +37,12 @@ std::string watch_key(std::string_view id, bool is_of_adapter = false) {
   return (is_of_adapter ? "a" : "c") + std::string{id};
 }
 
-std::vector<descriptor::health_check> targets_of(const catalog::adapter& adapter) {
-  std::vector<descriptor::health_check> out;
+std::vector<catalog::descriptor::health_check> targets_of(const catalog::adapter& adapter) {
+  std::vector<catalog::descriptor::health_check> out;
   for (const auto& endpoint : catalog::ip_endpoints_of(catalog::trusted_view(adapter.proxy()))) {
     if (!endpoint.uses_tcp()) continue;
-    out.push_back(
-        {descriptor::check_protocol::tcp, std::string{endpoint.host}, static_cast<std::uint16_t>(endpoint.port)});
+    out.push_back({catalog::descriptor::check_protocol::tcp, std::string{endpoint.host},
+                   static_cast<std::uint16_t>(endpoint.port)});
   }
   return out;
 }
@@ -90,31 +90,34 @@ void monitor::handle_state(const catalog::state& stored, bool is_master, instant
     previous = {};
     timers_.clear();
     watches_.clear();
+    unstored_ = {};
     of_ttls_ = of_probes_ = {};
     grant_full_time();
   }
   if (!is_master) return;
   if (watches_.empty()) last_tick_ = now;
   const auto& tables = stored_.services();
-  observation::for_each_difference(previous.services().instances, tables.instances,
-                                   [&](const auto* before, const auto* after) {
-                                     if (before != nullptr) {
-                                       for (const auto& check : before->value.content->checks) {
-                                         if (tables.find_owner_of_check(check.definition.id) == nullptr) {
-                                           this->forget(watch_key(check.definition.id));
-                                         }
-                                       }
-                                     }
-                                     if (after == nullptr) return;
-                                     for (const auto& check : after->value.content->checks) {
-                                       if (check.definition.kind == catalog::check_kind::maintenance) continue;
-                                       this->follow({.owner = after->value.content, .check = &check});
-                                     }
-                                   });
+  deployment::observation::for_each_difference(previous.services().instances, tables.instances,
+                                               [&](const auto* before, const auto* after) {
+                                                 if (before != nullptr) {
+                                                   for (const auto& check : before->value.content->checks) {
+                                                     if (tables.find_owner_of_check(check.definition.id) == nullptr) {
+                                                       this->forget(watch_key(check.definition.id));
+                                                     }
+                                                   }
+                                                 }
+                                                 if (after == nullptr) return;
+                                                 for (const auto& check : after->value.content->checks) {
+                                                   if (check.definition.kind == catalog::check_kind::maintenance) {
+                                                     continue;
+                                                   }
+                                                   this->follow({.owner = after->value.content, .check = &check});
+                                                 }
+                                               });
   if (settings_.adapter_check_interval == duration{}) return;
   const auto on_adapter = [this](std::string_view id, const auto*) { this->follow_adapter(id); };
-  observation::for_each_changed(previous.adapters(), stored_.adapters(), on_adapter);
-  observation::for_each_changed(previous.services().withdrawals, tables.withdrawals, on_adapter);
+  deployment::observation::for_each_changed(previous.adapters(), stored_.adapters(), on_adapter);
+  deployment::observation::for_each_changed(previous.services().withdrawals, tables.withdrawals, on_adapter);
 }
 
 void monitor::follow_adapter(std::string_view id) {
@@ -138,10 +141,16 @@ void monitor::follow(watch wanted) {
   auto known = watches_.find(key);
   if (known != watches_.end() && known->second.check->definition == wanted.check->definition &&
       known->second.adapter == wanted.adapter) {
+    const auto& [check, last] = *wanted.check;
+    const bool keeps_status = known->second.check->last.status == last.status;
+    if (!keeps_status) known->second.outputs = {last.status, now_};
+    const auto* unstored = wanted.adapter ? nullptr : unstored_.get(check.id);
+    if (unstored != nullptr && (!keeps_status || *unstored == last)) unstored_.erase(check.id);
     known->second.owner = wanted.owner;
     known->second.check = wanted.check;
   } else {
     forget(key);
+    wanted.outputs = {wanted.check->last.status, now_};
     wanted.number = ++last_number_;
     wanted.due_at = now_ + (wanted.has_ttl() ? wanted.interval() : first_probe_delay(wanted) % wanted.interval());
     silence_of(wanted).add(wanted.silent_since);
@@ -170,6 +179,7 @@ void monitor::forget(const std::string& key) {
   const auto& one = found->second;
   timers_.erase({one.timer_at, one.number});
   silence_of(one).remove(one.silent_since);
+  if (!one.adapter) unstored_.erase(one.check->definition.id);
   watches_.erase(found);
 }
 
@@ -179,7 +189,10 @@ std::optional<proposal> monitor::handle_request(catalog::service_edit edit, inst
   now_ = now;
   auto subject = subject_of(stored_, edit);
   if (const auto* report = std::get_if<catalog::report_check>(&edit)) {
-    if (const auto found = watches_.find(watch_key(report->id)); found != watches_.end()) renew(found->second);
+    if (const auto found = watches_.find(watch_key(report->id)); found != watches_.end()) {
+      renew(found->second);
+      if (is_renewal(stored_, edit)) note_output(found->second, report->output);
+    }
     // Skip storing a mere TTL renewal, unless a change of the same instance is pending. That change may be the check's
     // expiry, which the renewal must then override.
     if (is_renewal(stored_, edit) && !(is_master_ && pending_proposals_.contains(subject))) return std::nullopt;
@@ -252,9 +265,9 @@ void monitor::set_silent(watch& one, bool is_silent) {
   if (is_silent == (one.silent_since != instant_never)) return;
   // When detecting a mass outage, ignore a check that is already critical and whose instance is never removed. A new
   // master inherits such checks, and they do not indicate a new outage.
-  const bool is_old_news = one.shows(health::critical) && one.check->definition.remove_after_ms == 0;
+  const bool was_critical = one.shows(health::critical) && one.check->definition.remove_after_ms == 0;
   silence_of(one).remove(one.silent_since);
-  one.silent_since = is_silent ? (is_old_news ? instant::min() : now_) : instant_never;
+  one.silent_since = is_silent ? (was_critical ? instant::min() : now_) : instant_never;
   silence_of(one).add(one.silent_since);
 }
 
@@ -279,6 +292,7 @@ void monitor::handle_tick(instant now) {
   }
   for (auto* one : due) {
     remove_if_due(*one);
+    store_output_if_due(*one);
     arm(*one);
   }
 }
@@ -315,8 +329,11 @@ void monitor::resume(const ttl_remainders& left, instant now) {
 
 void monitor::expire(watch& one) {
   set_silent(one, true);
-  if (one.shows(health::critical)) one.due_at = instant_never;
-  if (may_propose(one)) report(one, health::critical, "TTL expired");
+  if (one.shows(health::critical)) {
+    one.due_at = instant_never;
+  } else if (may_propose(one)) {
+    report(one, health::critical, "TTL expired");
+  }
 }
 
 void monitor::start_probe(watch& one) {
@@ -327,8 +344,8 @@ void monitor::start_probe(watch& one) {
   if (check.timeout_ms == 0) check.timeout_ms = timeout_ms_default;
   if (check.kind != catalog::check_kind::script) check.timeout_ms = std::min(check.timeout_ms, timeout_ms_max);
   const bool is_of_adapter = one.adapter != nullptr;
-  auto targets =
-      is_of_adapter ? targets_of(*one.adapter) : std::vector{target_of(check).value_or(descriptor::health_check{})};
+  auto targets = is_of_adapter ? targets_of(*one.adapter)
+                               : std::vector{target_of(check).value_or(catalog::descriptor::health_check{})};
   ready_.probes.push_back({watch_key(check.id, is_of_adapter), one.number, check, std::move(targets), is_of_adapter});
 }
 
@@ -348,9 +365,8 @@ void monitor::remove_if_due(watch& one) {
 }
 
 void monitor::arm(watch& one) {
-  auto next = std::min(one.due_at, removal_time(one));
-  // If the check's expiry, probe or removal is overdue, schedule a retry. This repeats until the action has taken
-  // effect.
+  auto next = std::min({one.due_at, removal_time(one), output_time(one)});
+  // If one of these is overdue, schedule a retry. This repeats until the action has taken effect.
   if (next <= now_) next = now_ + (is_refused_ ? 10 * retry_delay : retry_delay);
   if (next >= one.timer_at) return;
   timers_.erase({std::exchange(one.timer_at, next), one.number});
@@ -368,12 +384,33 @@ bool monitor::may_propose(const watch& one) const {
   return pending_proposals_.size() < pending_proposals_max && !pending_proposals_.contains(one.owner->instance.id);
 }
 
-void monitor::report(const watch& one, health status, std::string_view output) {
-  if (one.shows(status)) return;
+void monitor::report(watch& one, health status, std::string_view output) {
   auto text = catalog::to_check_output(output);
+  if (one.shows(status)) return note_output(one, std::move(text));
   if (!one.adapter) return propose(one, catalog::report_check{one.check->definition.id, status, std::move(text)});
   const auto found = status == health::critical ? adapter_verdict::dead : adapter_verdict::alive;
   propose(one, judgement_of(*one.adapter, found, std::move(text)));
+}
+
+void monitor::note_output(watch& one, std::string output) {
+  if (one.adapter) return;
+  const auto& [check, last] = *one.check;
+  const auto* unstored = unstored_.get(check.id);
+  // An output that equals the stored one counts too, because the write of another may be pending.
+  if (output == (unstored != nullptr ? *unstored : last).output) return;
+  unstored_.put(check.id, {last.status, std::move(output), /*is_initial=*/false});
+  arm(one);
+}
+
+instant monitor::output_time(const watch& one) const {
+  return !one.adapter && unstored_.get(one.check->definition.id) != nullptr ? one.outputs.due_at() : instant_never;
+}
+
+void monitor::store_output_if_due(watch& one) {
+  if (output_time(one) > now_ || !may_propose(one)) return;
+  const auto& id = one.check->definition.id;
+  one.outputs.handle_write(now_);
+  propose(one, catalog::set_check_output{id, unstored_.get(id)->output});
 }
 
 void monitor::propose(const watch& one, catalog::service_edit edit) {
@@ -381,4 +418,4 @@ void monitor::propose(const watch& one, catalog::service_edit edit) {
   ready_.proposals.push_back({std::move(edit), one.owner->instance.id});
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

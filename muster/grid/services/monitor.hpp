@@ -13,10 +13,11 @@
 #include <vector>
 #include "muster/grid/catalog/state.hpp"
 #include "muster/grid/daemon/settings/service_settings.hpp"
+#include "muster/grid/services/output_backoff.hpp"
 #include "muster/grid/services/probe.hpp"
 #include "muster/grid/services/silence_count.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// An edit that the caller must store. The caller must then pass the outcome to `monitor::handle_outcome`.
 struct proposal {
@@ -26,6 +27,9 @@ struct proposal {
 
 /// The milliseconds that each running TTL has left, by the id of its check.
 using ttl_remainders = std::map<std::string, std::int64_t>;
+
+/// The latest results of the checks whose stored output is older, by the id of the check.
+using unstored_results = catalog::named_map<catalog::check_result>;
 
 /// Times the health checks of a master or an agent: it expires TTLs, schedules probes, and removes instances that have
 /// been critical for too long. Its timers are not stored, so a new master starts each of them from the beginning.
@@ -38,7 +42,7 @@ class monitor {
     std::vector<probe> probes;
   };
 
-  explicit monitor(config::service_settings settings) : settings_{std::move(settings)} {}
+  explicit monitor(daemon::service_settings settings) : settings_{std::move(settings)} {}
   monitor(const monitor&) = delete;
   monitor& operator=(const monitor&) = delete;
 
@@ -56,6 +60,7 @@ class monitor {
   [[nodiscard]] ttl_remainders remainders(instant now) const;
   void resume(const ttl_remainders& left, instant now);
 
+  [[nodiscard]] const unstored_results& unstored() const noexcept { return unstored_; }
   [[nodiscard]] instant next_deadline() const noexcept;
   [[nodiscard]] bool pauses_removal() const noexcept { return of_ttls_.is_widespread() || of_probes_.is_widespread(); }
 
@@ -71,6 +76,7 @@ class monitor {
     instant critical_since{instant_never};
     instant silent_since{instant_never};
     instant unchecked_since{instant_never};  ///< since when this process has been unable to run the check
+    output_backoff outputs{};
     int grants{0};  ///< how often in a row the TTL was restarted because the master had stalled
     int streak{0};  ///< consecutive successful probes if positive; consecutive failures if negative
 
@@ -93,14 +99,17 @@ class monitor {
   void expire(watch& one);
   void start_probe(watch& one);
   void remove_if_due(watch& one);
-  void report(const watch& one, catalog::health status, std::string_view output);
+  void report(watch& one, catalog::health status, std::string_view output);
+  void note_output(watch& one, std::string output);
+  void store_output_if_due(watch& one);
+  [[nodiscard]] instant output_time(const watch& one) const;
   void propose(const watch& one, catalog::service_edit edit);
   void arm(watch& one);
   [[nodiscard]] bool may_propose(const watch& one) const;
   [[nodiscard]] instant removal_time(const watch& one);
   [[nodiscard]] silence_count& silence_of(const watch& one) { return one.has_ttl() ? of_ttls_ : of_probes_; }
 
-  config::service_settings settings_;
+  daemon::service_settings settings_;
   catalog::state stored_;
   bool is_master_{false};
   instant now_{};
@@ -114,6 +123,7 @@ class monitor {
   std::map<std::pair<instant, std::uint64_t>, watch*> timers_;
   /// The number of pending proposals for each instance or adapter.
   std::map<std::string, std::size_t> pending_proposals_;
+  unstored_results unstored_;
   silence_count of_ttls_;
   silence_count of_probes_;
   std::size_t running_probes_{0};
@@ -124,4 +134,4 @@ class monitor {
 /// Whether the edit only renews a check's TTL, and so need not be stored.
 [[nodiscard]] bool is_renewal(const catalog::state& stored, const catalog::service_edit& edit);
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include "muster/grid/catalog/apply.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 using namespace std::chrono_literals;
@@ -39,8 +39,11 @@ struct a_master : ::testing::Test {
     const auto* record = stored.services().find_instance(id);
     return record != nullptr ? to_string(record->status()) : "gone";
   }
+  [[nodiscard]] std::string output(const std::string& id) const {
+    return stored.services().find_instance(id)->checks.at(0).last.output;
+  }
 
-  monitor master{config::service_settings{.remove_after_min = 60s}};
+  monitor master{daemon::service_settings{.remove_after_min = 60s}};
   catalog::state stored;
   std::uint64_t serial{0};
   instant now{};
@@ -75,6 +78,58 @@ TEST_F(a_master, does_not_remove_an_instance_whose_recovery_could_not_be_stored)
   master.handle_outcome(master.handle_request(catalog::report_check{"a"}, now).value(), /*has_succeeded=*/false, now);
   run(9s);
   EXPECT_EQ(status("a"), "critical");
+}
+
+TEST_F(a_master, does_not_keep_the_first_output_of_a_check_that_fails_in_another_way) {
+  add("a");
+  request(catalog::report_check{"a", health::critical, "first"});
+  request(catalog::report_check{"a", health::critical, "second"});
+  EXPECT_EQ(master.unstored().get("a")->output, "second");
+  run(2s);
+  EXPECT_EQ(output("a"), "second");
+  EXPECT_TRUE(master.unstored().empty());
+  run(20s);
+  EXPECT_EQ(output("a"), "second") << "the expiry keeps the program's last word";
+}
+
+TEST_F(a_master, does_not_ignore_the_output_of_a_check_that_was_registered_as_passing) {
+  add("a", {.interval_ms = 100'000});
+  request(catalog::report_check{"a", health::passing, "fine"});
+  run(1min);
+  EXPECT_EQ(output("a"), "fine");
+}
+
+TEST_F(a_master, rarely_stores_an_output_that_keeps_changing) {
+  for (const auto& [status, writes_max] : {std::pair{health::critical, 65U}, {health::passing, 5U}}) {
+    add("a", {.interval_ms = 10'000});
+    const auto before = serial;
+    for (int second = 0; second < 3600; ++second, run(1s)) {
+      request(catalog::report_check{"a", status, std::to_string(second)});
+    }
+    EXPECT_LE(serial - before, writes_max);
+    EXPECT_EQ(master.unstored().get("a")->output, "3599");
+  }
+}
+
+TEST_F(a_master, does_not_show_the_output_of_a_failure_after_the_recovery) {
+  add("a");
+  for (const auto* text : {"first", "second"}) request(catalog::report_check{"a", health::critical, text});
+  request(catalog::report_check{"a", health::passing, "fine"});
+  EXPECT_TRUE(master.unstored().empty());
+  run(5s);
+  EXPECT_EQ(output("a"), "fine");
+}
+
+TEST_F(a_master, does_not_lose_an_output_that_returns_while_another_is_being_stored) {
+  add("a");
+  for (const auto* text : {"first", "second"}) request(catalog::report_check{"a", health::critical, text});
+  for (int half = 0; half < 2; ++half) master.handle_tick(now += 1s);
+  const auto write = master.poll_ready().proposals.at(0);
+  const auto renewal = master.handle_request(catalog::report_check{"a", health::critical, "first"}, now).value();
+  commit(write);
+  commit(renewal);
+  run(8s);
+  EXPECT_EQ(output("a"), "first");
 }
 
 TEST_F(a_master, forgives_its_own_stall_but_not_for_ever) {
@@ -153,4 +208,4 @@ TEST_F(a_master, changes_health_only_at_the_thresholds) {
 }
 
 }  // namespace
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -6,14 +6,14 @@
 #include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// One run of a periodic health check, such as an HTTP or TCP check.
 struct probe {
   std::string key;
   std::uint64_t watch_number{0};
-  catalog::check_definition check{};                ///< its timeout is always set
-  std::vector<descriptor::health_check> targets{};  ///< never empty; the probe passes if any target passes
+  catalog::check_definition check{};                         ///< its timeout is always set
+  std::vector<catalog::descriptor::health_check> targets{};  ///< never empty; the probe passes if any target passes
   /// The probe checks a dynamic adapter; it may call any address, because the operator has enabled such checks.
   bool is_of_adapter{false};
 };
@@ -27,4 +27,4 @@ struct probe_outcome {
   bool was_redirected{false};
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -6,7 +6,7 @@
 #include <utility>
 #include "muster/base/instant.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// Detects that most checks of a set have stopped responding together. The fault is then probably in the network or the
 /// master. The automatic removal of instances should then pause, because many programs never register again once they
@@ -50,4 +50,4 @@ class silence_count {
   instant calm_since_{};
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

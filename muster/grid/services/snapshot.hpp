@@ -5,7 +5,7 @@
 #include "muster/grid/catalog/service_tables.hpp"
 #include "muster/grid/services/view.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// A snapshot of the data from which a replica or an agent answers Consul's clients. Any thread may read it.
 struct snapshot {
@@ -17,4 +17,4 @@ struct snapshot {
   std::vector<std::string> peers{};  ///< the `HOST:PORT` of each active replica
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -15,10 +15,10 @@
 #include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/services/idle.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
-using node_protocol::server_state;
+using node::protocol::server_state;
 
 constexpr std::string_view disabled_reason = "its server is disabled, or its node is drained";
 
@@ -43,7 +43,7 @@ void set_endpoint(service_instance& described, byte_view proxy) {
   }
 }
 
-verdict judge_running(const node_protocol::server_condition& condition) {
+verdict judge_running(const node::protocol::server_condition& condition) {
   if (!condition.check_failure.empty()) return failing("its server fails its check: " + condition.check_failure);
   if (condition.is_withdrawn) return idle("its server is restarting");
   return condition.awaits_check ? idle("its server has not passed its check yet") : verdict{};
@@ -51,8 +51,9 @@ verdict judge_running(const node_protocol::server_condition& condition) {
 
 /// Computes the health of a deployed instance. `adapter` is null if the instance is the server's own port rather than
 /// an Ice adapter.
-verdict judge_deployed(const descriptor::server_entry& server, const descriptor::adapter_entry* adapter,
-                       bool can_be_demanded, const deployment::grid_state& grid) {
+verdict judge_deployed(const catalog::descriptor::server_entry& server,
+                       const catalog::descriptor::adapter_entry* adapter, bool can_be_demanded,
+                       const deployment::grid_state& grid) {
   if (!server.problem.empty()) return failing("its server is invalid");
   const auto* node = grid.activity.nodes.find(server.node);
   if (node == nullptr || node->presence == locator::node_presence::silent) return failing("its node is down");
@@ -65,13 +66,13 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
     return judge_running(status.condition);
   }
   if (!status.condition.install_failure.empty()) return failing("its server is not installed");
-  if (status.condition.fault != node_protocol::server_fault::none) return failing("its server has failed");
+  if (status.condition.fault != node::protocol::server_fault::none) return failing("its server has failed");
   if (is_active) return failing("its server runs without this adapter");
   const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
   if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
   if (can_be_demanded) {
     return {.status = health::critical,
-            .reason = std::string{node_protocol::on_demand_reason},
+            .reason = std::string{node::protocol::on_demand_reason},
             .is_idle = true,
             .is_asleep = true};
   }
@@ -80,7 +81,8 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
 }
 
 /// Whether a server that is not serving is starting, or could be started. This includes a server whose last run failed.
-bool can_start(const descriptor::server_entry& server, const verdict& judged, const deployment::grid_state& grid) {
+bool can_start(const catalog::descriptor::server_entry& server, const verdict& judged,
+               const deployment::grid_state& grid) {
   if (judged.status == health::passing || judged.is_idle) return judged.is_idle;
   const auto* node = grid.activity.nodes.find(server.node);
   const auto* reported = grid.servers.find(server.id);
@@ -90,18 +92,18 @@ bool can_start(const descriptor::server_entry& server, const verdict& judged, co
          state != server_state::activation_timed_out;
 }
 
-descriptor::program_traits traits_of(const descriptor::server_entry& server) {
-  if (!descriptor::has_service_properties(*server.server)) return {};
-  const descriptor::property_index properties{server.server->propertySet.properties};
-  return descriptor::read_program_traits([&](const std::string& name) { return properties[name]; });
+catalog::descriptor::program_traits traits_of(const catalog::descriptor::server_entry& server) {
+  if (!catalog::descriptor::has_service_properties(*server.server)) return {};
+  const catalog::descriptor::property_index properties{server.server->propertySet.properties};
+  return catalog::descriptor::read_program_traits([&](const std::string& name) { return properties[name]; });
 }
 
-service_instance declared_by(const descriptor::server_entry& server, const deployment::active_node* node,
+service_instance declared_by(const catalog::descriptor::server_entry& server, const deployment::active_node* node,
                              const catalog::host* agent) {
-  if (!descriptor::has_service_properties(*server.server)) return {};
+  if (!catalog::descriptor::has_service_properties(*server.server)) return {};
   const auto resolved =
       node != nullptr ? resolved_descriptor(server, node->facts).value_or(server.server) : server.server;
-  auto out = descriptor::read_service_properties(*resolved).value_or(service_instance{});
+  auto out = catalog::descriptor::read_service_properties(*resolved).value_or(service_instance{});
   if (node == nullptr) {
     out.address.clear();
   } else if (out.address.empty()) {
@@ -140,7 +142,7 @@ instance for_callers(instance one, audience callers) {
 /// Applies a node's finding that its program answers only at another address than the listed one. A program on loopback
 /// is then listed there, and only callers on one machine can use it.
 void apply_warning(const std::string& warning, audience callers, service_instance& described, verdict& judged) {
-  const auto found_at = node_protocol::listening_address_in(warning);
+  const auto found_at = node::protocol::listening_address_in(warning);
   if (found_at.empty() || judged.status != health::passing) return;
   if (is_loopback(found_at)) described.address = found_at;
   if (!is_loopback(found_at) || callers == audience::several_machines) judged = failing(warning);
@@ -148,7 +150,7 @@ void apply_warning(const std::string& warning, audience callers, service_instanc
 
 void add_named_ports(service_instance& described, named_ports chosen) {
   if (chosen.empty()) return;
-  chosen[descriptor::default_port_name] = described.port;
+  chosen[catalog::descriptor::default_port_name] = described.port;
   auto with_ports = described;
   set_ports(with_ports, chosen);
   if (check_limits(with_ports)) described = std::move(with_ports);
@@ -190,7 +192,7 @@ void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted
     return on_host(instance_of(found->content), side.host);
   };
   const auto visit_id = [&](std::string_view id, const auto*) { visit(in(old_side, id), in(new_side, id)); };
-  observation::for_each_changed(old_side.instances, new_side.instances, visit_id);
+  deployment::observation::for_each_changed(old_side.instances, new_side.instances, visit_id);
   if (old_side.host == new_side.host) return;
   for (const auto& entry : new_side.instances) {
     if (old_side.instances.find(entry.name) == &entry) visit_id(entry.name, &entry);
@@ -210,8 +212,8 @@ instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal*
   return for_callers({source::ice, record_of(std::move(described)), judged}, callers);
 }
 
-std::vector<instance> instances_of(const descriptor::server_entry& server,
-                                   const std::vector<const descriptor::adapter_entry*>& adapters,
+std::vector<instance> instances_of(const catalog::descriptor::server_entry& server,
+                                   const std::vector<const catalog::descriptor::adapter_entry*>& adapters,
                                    const deployment::grid_state& grid, const catalog::host* agent, bool has_failed,
                                    audience callers) {
   auto declared = declared_by(server, grid.nodes.find(server.node), agent);
@@ -221,7 +223,7 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
   const bool can_be_demanded =
       traits.wakes_by_name ||
       (!adapters.empty() && (server.server->activation == "on-demand" || has_session_activation(server)));
-  const auto judge = [&](const descriptor::adapter_entry* adapter) {
+  const auto judge = [&](const catalog::descriptor::adapter_entry* adapter) {
     auto judged = judge_deployed(server, adapter, can_be_demanded, grid);
     judged.can_wake = traits.wakes_by_name && can_start(server, judged, grid);
     if (!has_failed || !judged.is_idle) return judged;
@@ -244,8 +246,9 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
   declared.id = server.id;
   auto judged = judge(/*adapter=*/nullptr);
   const bool serves = judged.status == health::passing;
-  const descriptor::property_index properties{server.server->propertySet.properties};
-  const bool is_unchecked = descriptor::is_unchecked([&](const std::string& name) { return properties[name]; });
+  const catalog::descriptor::property_index properties{server.server->propertySet.properties};
+  const bool is_unchecked =
+      catalog::descriptor::is_unchecked([&](const std::string& name) { return properties[name]; });
   if (const auto* reported = grid.servers.find(server.id); reported != nullptr) {
     if (traits.has_chosen_port) declared.port = reported->status.port.number;
     add_named_ports(declared, reported->status.port.named);
@@ -258,7 +261,7 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
   return out;
 }
 
-instance as_reported(instance deployed, const node_protocol::server_status& status) {
+instance as_reported(instance deployed, const node::protocol::server_status& status) {
   auto described = deployed.record->instance;
   bool serves = status.state == server_state::active;
   if (deployed.source == source::ice) {
@@ -282,8 +285,8 @@ instance as_reported(instance deployed, const node_protocol::server_status& stat
   return deployed;
 }
 
-bool has_manual_activation(const descriptor::server_entry& server) {
+bool has_manual_activation(const catalog::descriptor::server_entry& server) {
   return server.server->activation.empty() || server.server->activation == "manual";
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -13,7 +13,7 @@
 
 /// Functions that convert registrations, adapters, deployed servers and other sources into service instances. They
 /// leave `instance::history` empty.
-namespace muster::services {
+namespace muster::grid::services {
 
 /// Where the callers of a grid's services are. A loopback address serves them only if they all share one machine.
 enum class audience : std::uint8_t { one_machine, several_machines };
@@ -40,13 +40,13 @@ void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted
 /// Returns an instance for each of the server's adapters, and one more if the server sets `Muster.Service.Name`.
 /// `agent` is null unless the server's node is an agent.
 /// `has_failed` means that the server has exited unexpectedly since it last passed. Its instances are then not idle.
-[[nodiscard]] std::vector<instance> instances_of(const descriptor::server_entry& server,
-                                                 const std::vector<const descriptor::adapter_entry*>& adapters,
+[[nodiscard]] std::vector<instance> instances_of(const catalog::descriptor::server_entry& server,
+                                                 const std::vector<const catalog::descriptor::adapter_entry*>& adapters,
                                                  const deployment::grid_state& grid,
                                                  const catalog::host* agent = nullptr, bool has_failed = false,
                                                  audience callers = audience::one_machine);
 
 /// Updates a deployed instance with the status from its own node, independently of any replica.
-[[nodiscard]] instance as_reported(instance deployed, const node_protocol::server_status& status);
+[[nodiscard]] instance as_reported(instance deployed, const node::protocol::server_status& status);
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -4,7 +4,7 @@
 #include <tuple>
 #include "muster/base/ascii.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 bool instance::has_tags(std::span<const std::string> tags) const {
   return std::ranges::all_of(tags, [this](const std::string& tag) {
@@ -76,4 +76,4 @@ std::vector<const service*> view::sorted() const {
   return out;
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

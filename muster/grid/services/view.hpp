@@ -13,7 +13,7 @@
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/services/claims.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 using catalog::health;
 
@@ -163,4 +163,4 @@ struct view {
   [[nodiscard]] std::vector<const service*> sorted() const;
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

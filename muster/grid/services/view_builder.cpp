@@ -11,11 +11,11 @@
 #include "muster/grid/services/idle.hpp"
 #include "muster/grid/services/kept_programs.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
-using observation::for_each_changed;
-using observation::for_each_difference;
+using deployment::observation::for_each_changed;
+using deployment::observation::for_each_difference;
 
 /// Whether the agent was added or removed, or its host's checks or metadata have changed.
 bool has_other_host(const catalog::named<catalog::hosted>* before, const catalog::named<catalog::hosted>* after) {
@@ -27,7 +27,7 @@ std::string key_of(const place& at) { return at.first + '\n' + at.second; }
 
 }  // namespace
 
-view_builder::view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings)
+view_builder::view_builder(std::int64_t wall_clock_ms, const daemon::service_settings& settings)
     : editor_{wall_clock_ms}, has_remote_callers_{settings.has_remote_callers} {
   editor_.claims().reserves_names = settings.is_exclusive;
 }
@@ -184,7 +184,7 @@ void view_builder::update_server(const std::string& id) {
   auto& known = servers_[id];
   auto stale = std::exchange(known.shown, {});
   if (const auto* server = inputs_.stored.find_server(id)) {
-    std::vector<const descriptor::adapter_entry*> adapters;
+    std::vector<const catalog::descriptor::adapter_entry*> adapters;
     adapters.reserve(known.adapters.size());
     for (const auto& adapter : known.adapters) {
       adapters.push_back(&inputs_.stored.find_deployed_adapter(adapter)->entry);
@@ -207,7 +207,7 @@ void view_builder::update_server(const std::string& id) {
   for (const auto& at : stale) erase(at);
 }
 
-void view_builder::follow_reload(const descriptor::server_entry& server, server_places& known) const {
+void view_builder::follow_reload(const catalog::descriptor::server_entry& server, server_places& known) const {
   const auto* reported = inputs_.grid.servers.find(server.id);
   if (reported == nullptr) {
     known.is_in_reload = inputs_.grid.is_awaited(server.node);
@@ -215,26 +215,26 @@ void view_builder::follow_reload(const descriptor::server_entry& server, server_
   }
   const auto& status = reported->status;
   const bool is_same_process = std::exchange(known.pid, status.pid) == status.pid;
-  known.is_in_reload = known.is_in_reload && is_same_process && status.state == node_protocol::server_state::active &&
+  known.is_in_reload = known.is_in_reload && is_same_process && status.state == node::protocol::server_state::active &&
                        status.condition.awaits_check && !status.condition.is_withdrawn;
 }
 
-void view_builder::follow_exits(const descriptor::server_entry& server, server_places& known) const {
+void view_builder::follow_exits(const catalog::descriptor::server_entry& server, server_places& known) const {
   const auto* reported = inputs_.grid.servers.find(server.id);
   if (reported == nullptr) return;
   const auto& status = reported->status;
   const auto& condition = status.condition;
   // The count shows an exit between two reports. The condition shows one from before this replica's first report.
   const auto before = std::exchange(known.exit_count, status.ends.count).value_or(status.ends.count);
-  const bool had_fault = std::exchange(known.has_fault, condition.fault != node_protocol::server_fault::none);
+  const bool had_fault = std::exchange(known.has_fault, condition.fault != node::protocol::server_fault::none);
   known.has_failed |= status.ends.count > before || known.has_fault ||
                       (has_last_run_failed(condition) && condition.last_failure.time_ms != known.cleared_failure_ms);
-  const bool rests = status.state == node_protocol::server_state::inactive && !known.has_fault;
+  const bool rests = status.state == node::protocol::server_state::inactive && !known.has_fault;
   // An update clears the fault. A server that now waits for a request has no chance to pass, so trust the update.
   const bool is_corrected = had_fault && rests && server.server->activation != "always";
   if (is_corrected) known.cleared_failure_ms = condition.last_failure.time_ms;
-  const bool passes =
-      status.state == node_protocol::server_state::active && !condition.awaits_check && condition.check_failure.empty();
+  const bool passes = status.state == node::protocol::server_state::active && !condition.awaits_check &&
+                      condition.check_failure.empty();
   // This replica may have missed the report in which a later process passed.
   const bool has_ended_well =
       rests && !has_last_run_failed(condition) && condition.started_at_ms > status.ends.last_time_ms;
@@ -349,4 +349,4 @@ void view_builder::erase(const place& at) {
   editor_.erase(at);
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -13,7 +13,7 @@
 #include "muster/grid/services/sources.hpp"
 #include "muster/grid/services/view_editor.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// The parts of a replica's published state from which the service view is built.
 struct view_inputs {
@@ -32,7 +32,7 @@ struct view_inputs {
 /// ends.
 class view_builder {
  public:
-  explicit view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings = {});
+  explicit view_builder(std::int64_t wall_clock_ms, const daemon::service_settings& settings = {});
 
   /// Updates the view. Processes only the inputs that have changed since the last call.
   void update(view_inputs next, std::int64_t wall_clock_ms);
@@ -60,8 +60,8 @@ class view_builder {
   void update_server(const std::string& id);
   /// Updates `known.is_in_reload`, which keeps a server's passing instances passing while its node reloads. A reload
   /// leaves the server running, but its health is unknown until the node has reconnected and checked it again.
-  void follow_reload(const descriptor::server_entry& server, server_places& known) const;
-  void follow_exits(const descriptor::server_entry& server, server_places& known) const;
+  void follow_reload(const catalog::descriptor::server_entry& server, server_places& known) const;
+  void follow_exits(const catalog::descriptor::server_entry& server, server_places& known) const;
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after);
   void update_replicas(const view_inputs& previous);
@@ -91,4 +91,4 @@ class view_builder {
   std::int64_t now_ms_{0};
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

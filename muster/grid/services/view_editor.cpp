@@ -4,7 +4,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/base/invariant.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 namespace {
 
 constexpr std::size_t transitions_max = 10;
@@ -154,4 +154,4 @@ void view_editor::set_summary(std::string_view name, const service_summary* know
   view_.summaries.erase(key);
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -7,7 +7,7 @@
 #include <utility>
 #include "muster/grid/services/view.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// Returns the instance's position in a view. `key` distinguishes the instance from others with the same source, server
 /// and host.
@@ -42,4 +42,4 @@ class view_editor {
   view view_;
 };
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -1,6 +1,6 @@
 #include "muster/grid/services/wake.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 std::vector<const instance*> instances_to_wake(const wake_request& wanted, const view& all) {
   const auto* whole = all.find(wanted.service);
@@ -14,4 +14,4 @@ std::vector<const instance*> instances_to_wake(const wake_request& wanted, const
   return out;
 }
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

@@ -4,7 +4,7 @@
 #include <vector>
 #include "muster/grid/services/view.hpp"
 
-namespace muster::services {
+namespace muster::grid::services {
 
 /// Asks for the start of an on-demand service, because a caller waits for an instance with these tags.
 struct wake_request {
@@ -18,4 +18,4 @@ struct wake_request {
 /// them. The result is empty if an instance already serves, or if none can be started.
 [[nodiscard]] std::vector<const instance*> instances_to_wake(const wake_request& wanted, const view& all);
 
-}  // namespace muster::services
+}  // namespace muster::grid::services

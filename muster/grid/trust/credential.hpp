@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-namespace muster::trust {
+namespace muster::grid::trust {
 
 /// The facts in a peer's certificate, which the CA has signed. The default value means that the peer has none.
 struct credential {
@@ -22,4 +22,4 @@ struct peer {
   credential certificate{};
 };
 
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

@@ -5,7 +5,7 @@
 
 #include "muster/base/record_codec.hpp"
 
-namespace muster::trust {
+namespace muster::grid::trust {
 namespace {
 
 class table_writer : public record_writer<table_writer> {};
@@ -63,4 +63,4 @@ void add_former_program(machine_record& machine, deployed_program program) {
   programs.push_back(std::move(program));
 }
 
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

@@ -8,7 +8,7 @@
 
 #include "muster/base/bytes.hpp"
 
-namespace muster::trust {
+namespace muster::grid::trust {
 
 struct deployed_program {
   std::string application{};
@@ -62,4 +62,4 @@ class machine_table {
 /// Notes that a program is no longer deployed on the machine.
 void add_former_program(machine_record& machine, deployed_program program);
 
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

@@ -4,7 +4,7 @@
 
 #include "tests/support/golden.hpp"
 
-namespace muster::trust {
+namespace muster::grid::trust {
 namespace {
 
 TEST(machine_table, has_its_golden_bytes) {
@@ -33,4 +33,4 @@ TEST(machine_table, does_not_grow_with_ever_new_names_and_programs) {
 }
 
 }  // namespace
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

@@ -6,7 +6,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/base/control_characters.hpp"
 
-namespace muster::trust {
+namespace muster::grid::trust {
 namespace {
 
 constexpr std::size_t certified_name_bytes_max = 64;  // RFC 5280, ub-common-name
@@ -72,4 +72,4 @@ revocations decode_revocations(byte_view content) {
   return in.failed() ? revocations{} : out;
 }
 
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

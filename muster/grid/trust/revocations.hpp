@@ -12,7 +12,7 @@
 #include "muster/grid/trust/credential.hpp"
 
 /// The list of revoked certificates; see docs/internals/adr/0041-revocations-only-grow.md.
-namespace muster::trust {
+namespace muster::grid::trust {
 
 /// Maps a name to a time in ms. All certificates issued for that name up to that time are revoked.
 using revocations = std::map<std::string, std::int64_t>;
@@ -36,4 +36,4 @@ inline constexpr std::size_t revocations_max = 1000;
 /// Decodes the file `revocations`. Malformed or missing content gives an empty list.
 [[nodiscard]] revocations decode_revocations(byte_view content);
 
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

@@ -5,7 +5,7 @@
 
 #include "tests/support/golden.hpp"
 
-namespace muster::trust {
+namespace muster::grid::trust {
 namespace {
 
 using ::testing::ElementsAre;
@@ -43,4 +43,4 @@ TEST(revocations, have_their_golden_bytes) {
 }
 
 }  // namespace
-}  // namespace muster::trust
+}  // namespace muster::grid::trust

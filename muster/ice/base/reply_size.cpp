@@ -2,8 +2,9 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
+
+#include "muster/base/mutex.hpp"
 
 namespace muster::ice {
 namespace {
@@ -18,7 +19,7 @@ class large_reply_log final : public Ice::Plugin {
   void destroy() override {}
 
   void record(std::string_view operation, std::size_t result_bytes) {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     auto& last_logged = logged_bytes_[std::string{operation}];
     if (result_bytes < 2 * last_logged) return;
     last_logged = result_bytes;
@@ -32,8 +33,8 @@ class large_reply_log final : public Ice::Plugin {
 
  private:
   event_log& log_;
-  std::mutex mutex_;
-  std::map<std::string, std::size_t> logged_bytes_;
+  checked_mutex mutex_;
+  std::map<std::string, std::size_t> logged_bytes_ MUSTER_GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "muster/ice/cluster/cluster_transport.hpp"
-#include "muster/ice/cluster/message_streams.hpp"
-#include "muster/ice/runtime/websocket_detour.hpp"
+#include "muster/ice/message/message_streams.hpp"
+#include "muster/ice/transport/cluster_transport.hpp"
+#include "muster/ice/transport/websocket_detour.hpp"
 
 namespace muster::ice {
 namespace {

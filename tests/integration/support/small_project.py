@@ -13,6 +13,8 @@ def write_small_project(directory, commands):
         shutil.copy(SOURCES / name, root)
     shutil.copytree(SOURCES / "tools", root / "tools")
     (root / "tools/packages.txt").write_text("")
+    with (root / "tools/setup/verb.sh").open("a") as setup:
+        setup.write("need_test_servers() { :; }\n")  # otherwise each test would download six packages
     (root / "tests").mkdir()
     (root / "tests/default.txt").write_text("receptionist\nintegration.sample\n")
     (root / "CMakeLists.txt").write_text(

@@ -7,7 +7,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Identifies a part of one `ApplicationDescriptor` object. `node` points into that object. The pointer stays valid
 /// when the descriptor is moved, but does not match the nodes of a copy.
@@ -25,4 +25,4 @@ struct application_part {
 /// part that caused message i of `expand_application(application).problems`.
 [[nodiscard]] std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDescriptor& application);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Returns the services of an IceBox, or an empty list for any other server.
 [[nodiscard]] inline const IceGrid::ServiceInstanceDescriptorSeq& services_of(const IceGrid::ServerDescriptor& server) {
@@ -34,4 +34,4 @@ class property_index {
   std::map<std::string_view, std::string_view> values_;
 };
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/descriptor/templates.hpp"
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -187,4 +187,4 @@ std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDesc
   return builder.problem_parts();
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -9,7 +9,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/grid/catalog/descriptor/slice_types.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// A well-known object that an application defines. An `adapter_entry` or a `replica_group_entry` lists it.
 struct object_entry {
@@ -62,7 +62,7 @@ struct adapter_entry {
 };
 
 /// The entries that an application adds to the registry, with templates and variables expanded
-/// (docs/reference/descriptors.md).
+/// (docs/reference/ice.md#application-descriptors).
 struct contents {
   std::vector<replica_group_entry> replica_groups;
   std::vector<server_entry> servers;
@@ -79,4 +79,4 @@ struct contents {
 /// cannot be expanded; duplicates are kept. Only the first 20 problems and the first 20 warnings are listed.
 [[nodiscard]] contents expand_application(const IceGrid::ApplicationDescriptor& application);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 TEST(contents, are_the_groups_servers_adapters_and_objects_of_an_application) {
@@ -163,4 +163,4 @@ TEST(contents, have_the_load_balancing_policy_of_each_group) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -4,7 +4,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 bool has_copies(const IceGrid::ApplicationDescriptor& application) {
   const auto is_copy = [](const IceGrid::ServerInstanceDescriptor& instance) {
@@ -68,4 +68,4 @@ void set_second_ids(IceGrid::ApplicationDescriptor& application, bool are_wanted
   }
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

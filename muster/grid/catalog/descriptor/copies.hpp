@@ -6,7 +6,7 @@
 
 /// An application of `muster run` has one server template, for its program. The *copies* are the instances of that
 /// template on the nodes. The application's variables say on which nodes further copies may be placed.
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// The description that marks an application as made by `muster run`. It is stored, so it must never change.
 /// `muster app` and the console show "(managed by `muster run`)" instead.
@@ -34,4 +34,4 @@ inline constexpr std::string_view run_description =
 [[nodiscard]] bool has_second_ids(const IceGrid::ApplicationDescriptor& application);
 void set_second_ids(IceGrid::ApplicationDescriptor& application, bool are_wanted);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -11,7 +11,7 @@
 #include "muster/base/format.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -84,4 +84,4 @@ std::vector<std::string> deleted_data(const contents& before, const contents& af
   return out;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/descriptor/contents.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// What changing an application does to its servers. Each server id is in exactly one list; the lists are sorted.
 struct difference {
@@ -24,4 +24,4 @@ struct difference {
 /// that moves to another node is among them, because it starts there with empty directories.
 [[nodiscard]] std::vector<std::string> deleted_data(const contents& before, const contents& after);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 TEST(difference, classifies_servers_by_the_effect_of_the_change) {
@@ -45,4 +45,4 @@ TEST(deleted_data, names_a_server_that_is_renamed_or_moves_to_another_node) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/descriptor/proxy_options.hpp"
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -150,4 +150,4 @@ std::string identity_for_message(const Ice::Identity& id) {
   return id.category.empty() ? id.name : id.category + "/" + id.name;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -10,7 +10,7 @@
 
 /// Substitutes the variables in adapters, replica groups and their objects. `${node.*}` and `${session.id}` are left
 /// for later (see variables.hpp). If an adapter or replica group is returned with an empty id, it is invalid.
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Expands an adapter. `owner_scope` and `properties` are those of the adapter's server or service. The properties and
 /// `ice_version` determine the default proxy options.
@@ -27,4 +27,4 @@ namespace muster::descriptor {
 /// `category/name`, for messages.
 [[nodiscard]] std::string identity_for_message(const Ice::Identity& id);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

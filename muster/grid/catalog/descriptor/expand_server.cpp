@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/descriptor/templates.hpp"
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -242,4 +242,4 @@ IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scop
   return out;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/descriptor/scope.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// A server with its templates, property sets and variables expanded. Only `${node.*}` and
 /// `${session.id}` are left for later (see variables.hpp).
@@ -32,4 +32,4 @@ struct expanded_server {
 IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scope,
                                                     const IceGrid::DistributionDescriptor& distribution);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

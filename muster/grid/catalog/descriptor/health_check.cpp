@@ -9,7 +9,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/base/url.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 template <typename Number>
@@ -100,4 +100,4 @@ void move_login_to_header(std::string& url, std::vector<std::string>& headers) {
   url.erase(url.find("//") + 2, at + 1);
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

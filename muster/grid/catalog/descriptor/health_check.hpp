@@ -11,12 +11,12 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 enum class check_protocol : std::uint8_t { ice, tcp, http, https, grpc, grpcs };
 
 /// A health check, with which a node detects that a server hangs. It is defined by the server's `Muster.Check*`
-/// properties (docs/reference/checks.md).
+/// properties (docs/guide/services.md#health-checks).
 struct health_check {
   check_protocol protocol{check_protocol::ice};
   std::string host{};
@@ -46,4 +46,4 @@ struct health_check {
 /// credentials: users with read access can see it.
 void move_login_to_header(std::string& url, std::vector<std::string>& headers);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -4,7 +4,7 @@
 
 #include <map>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 std::string check_as_text(std::map<std::string, std::string> properties) {
@@ -57,4 +57,4 @@ TEST(a_health_check, with_an_invalid_value_is_refused_by_name) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

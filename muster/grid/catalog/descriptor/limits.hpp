@@ -5,7 +5,7 @@
 
 /// The limits for expanding an application's descriptor, that is, for instantiating its templates and substituting its
 /// variables. docs/reference/grid-guarantees.md states them for users.
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 constexpr std::size_t nesting_max = 30;      ///< the longest chain of references among variables or property sets
 constexpr std::size_t diagnostics_max = 20;  ///< the most problems, and the most warnings, listed for an application
@@ -31,4 +31,4 @@ class work_budget {
   std::size_t bytes_left_;
 };
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -15,7 +15,7 @@
 
 #include "muster/base/codec.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -212,4 +212,4 @@ result<IceGrid::ApplicationUpdateDescriptor> decode_application_update(byte_view
   return decode_value<IceGrid::ApplicationUpdateDescriptor>(input, "an application's update");
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -9,7 +9,7 @@
 
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 TEST(marshal, round_trips_an_application_with_its_classes) {
@@ -115,4 +115,4 @@ RC_GTEST_PROP(marshal, random_bytes_do_not_crash_the_decoder, (const bytes& cont
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

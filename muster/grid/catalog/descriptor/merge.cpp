@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -62,4 +62,4 @@ result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDe
   return after;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -9,7 +9,7 @@
 
 /// Merges an update into an application's descriptor, for `apply_update` and `replay_update` (update.hpp). Those two
 /// compute the ids of servers and replica groups differently, so each merges the servers and groups itself.
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Updates the servers of `node`, which is a node of the new application `after`. At the time of the call, the node's
 /// other fields and the application's variables and templates are already updated.
@@ -28,4 +28,4 @@ void merge_sequence(Sequence& sequence, const Sequence& additions, const Predica
   sequence.insert(sequence.begin(), additions.begin(), additions.end());
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

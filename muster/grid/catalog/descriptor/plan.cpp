@@ -13,7 +13,7 @@
 #include "muster/grid/catalog/descriptor/values.hpp"
 #include "muster/grid/catalog/descriptor/variables.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -240,4 +240,4 @@ bool has_session_activation(const server_entry& entry) {
   return parse_activation(entry.server->activation) == activation_mode::session;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Returns the server's descriptor with the `${node.*}` variables filled in and escapes removed. A non-empty
 /// `session` replaces `${session.id}`. `Admin::getServerInfo` returns this descriptor while the server's node runs.
@@ -26,4 +26,4 @@ namespace muster::descriptor {
 /// effect.
 [[nodiscard]] bool has_session_activation(const server_entry& entry);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 [[nodiscard]] server_entry entry_for(const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
@@ -97,4 +97,4 @@ TEST(plan, is_refused_if_the_server_is_invalid_or_expands_too_much) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

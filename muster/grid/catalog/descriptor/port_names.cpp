@@ -4,7 +4,7 @@
 
 #include "muster/base/trim.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 constexpr std::string_view placeholder_start = "{port.";
@@ -78,4 +78,4 @@ std::string port_variable(std::string_view name) {
   return out;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

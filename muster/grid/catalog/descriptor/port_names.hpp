@@ -7,7 +7,7 @@
 #include "muster/base/named_ports.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// The property that lists, separated by commas, the names of the extra ports that the node chooses for a server.
 inline constexpr const char* port_names_property = "Muster.Service.Ports";
@@ -26,4 +26,4 @@ using port_names = std::set<std::string>;
 /// The name of a port's environment variable, such as `PORT_ADMIN_API` for `admin-api`.
 [[nodiscard]] std::string port_variable(std::string_view name);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

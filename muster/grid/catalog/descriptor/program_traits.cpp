@@ -8,7 +8,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/grid/catalog/descriptor/communicators.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 program_traits read_program_traits(const property_source& value_of) {
   return {.uses_ice = value_of("Muster.Ice") != "0",
@@ -105,4 +105,4 @@ server_plan with_named_ports(server_plan plan, const named_ports& ports) {
   return plan;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

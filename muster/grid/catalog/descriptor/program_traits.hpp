@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/descriptor/port_names.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Returns a server's property, or an empty text if it is not set.
 using property_source = std::function<std::string_view(const std::string& name)>;
@@ -22,7 +22,7 @@ inline constexpr const char* environment_file_property = "Muster.EnvironmentFile
 /// The entry in a server's environment that asks an agent to give the server's application its own user id.
 inline constexpr std::string_view own_user_variable = "MUSTER_OWN_USER=1";
 
-/// How a server's program is run, according to the server's properties (docs/reference/programs.md).
+/// How a server's program is run, according to the server's properties (docs/guide/programs.md#how-programs-are-run).
 struct program_traits {
   bool uses_ice{true};          ///< false if the server sets `Muster.Ice=0`
   bool has_chosen_port{false};  ///< the node chooses the port (`Muster.Service.Port=auto`)
@@ -57,4 +57,4 @@ struct program_traits {
 [[nodiscard]] server_plan with_port(server_plan plan, std::uint16_t port);
 [[nodiscard]] server_plan with_named_ports(server_plan plan, const named_ports& ports);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 #include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -118,4 +118,4 @@ result<proxy_options> parse_proxy_options(std::string_view text) {
   }
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// The invocation mode of a proxy. The values are those that Ice uses in an encoded proxy.
 enum class proxy_mode : std::uint8_t { twoway = 0, oneway = 1, batch_oneway = 2, datagram = 3, batch_datagram = 4 };
@@ -34,4 +34,4 @@ struct proxy_options {
 /// invalid part.
 [[nodiscard]] result<proxy_options> parse_proxy_options(std::string_view text);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 TEST(proxy_options, an_empty_text_gives_the_defaults) {
@@ -36,4 +36,4 @@ RC_GTEST_PROP(proxy_options, any_text_is_parsed_or_refused, (const std::string& 
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::descriptor::sample {
+namespace muster::grid::catalog::descriptor::sample {
 
 [[nodiscard]] inline IceGrid::ObjectDescriptor object(std::string name, std::string type = "::Demo::Hello",
                                                       std::string proxy_options = "") {
@@ -82,4 +82,4 @@ template <typename Server = IceGrid::ServerDescriptor>
   return out;
 }
 
-}  // namespace muster::descriptor::sample
+}  // namespace muster::grid::catalog::descriptor::sample

@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -215,4 +215,4 @@ bool descriptor_scope::append_property_set(const std::string& name, std::vector<
   return true;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

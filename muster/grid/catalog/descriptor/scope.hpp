@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/descriptor/limits.hpp"
 #include "muster/grid/catalog/descriptor/variables.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// The state that all scopes share while the templates and variables of one application are expanded.
 struct expansion_state {
@@ -93,4 +93,4 @@ class descriptor_scope {
   IceGrid::PropertySetDescriptorDict property_sets_;
 };
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

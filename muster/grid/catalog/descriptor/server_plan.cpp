@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 /// The plan without the parts that can change while the server runs.
@@ -29,4 +29,4 @@ bool needs_restart(const server_plan& before, const server_plan& after) {
   return fixed_at_start(before) != fixed_at_start(after) || start_of(before) != start_of(after);
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 /// Replicas and nodes exchange these types, so their members are part of the wire format
 /// (docs/internals/protocols/nodes.md).
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Describes a node's machine. The variables `${node.*}` and `Admin::getNodeInfo` take their values from it.
 struct node_facts {
@@ -94,4 +94,4 @@ struct server_plan {
 /// restart, because Ice reads these properties only once. So does a change to how the node starts the program.
 [[nodiscard]] bool needs_restart(const server_plan& before, const server_plan& after);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

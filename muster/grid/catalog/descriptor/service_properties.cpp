@@ -7,7 +7,7 @@
 
 #include "muster/base/trim.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 constexpr std::string_view service_prefix = "Muster.Service.";
@@ -76,4 +76,4 @@ result<service_instance> read_service_properties(const IceGrid::ServerDescriptor
   return out;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

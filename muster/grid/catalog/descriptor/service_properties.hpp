@@ -4,7 +4,7 @@
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/catalog/descriptor/slice_types.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 [[nodiscard]] bool has_service_properties(const IceGrid::ServerDescriptor& server);
 
@@ -17,4 +17,4 @@ namespace muster::descriptor {
   return value_of("Muster.Check.Implied") == "0" && value_of("Muster.Check").empty();
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -85,4 +85,4 @@ const IceGrid::ServiceDescriptor* bind_template(descriptor_scope& scope,
   return bind_instance<IceGrid::ServiceDescriptor>(scope, "service", scope.application().serviceTemplates, instance);
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

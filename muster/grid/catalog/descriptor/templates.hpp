@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/descriptor/scope.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Checks the id and the parameters of every template, even an unused one. Also checks that the body of a server
 /// template is a server, and likewise for services. The body's content is checked when an instance is expanded.
@@ -15,4 +15,4 @@ void check_templates(const descriptor_scope& application);
 [[nodiscard]] const IceGrid::ServiceDescriptor* bind_template(descriptor_scope& scope,
                                                               const IceGrid::ServiceInstanceDescriptor& instance);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/descriptor/merge.hpp"
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -116,4 +116,4 @@ result<IceGrid::ApplicationUpdateDescriptor> make_instance_update(const IceGrid:
   return update;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

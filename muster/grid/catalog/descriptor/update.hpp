@@ -5,7 +5,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/descriptor/slice_types.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// Applies `update` to `before`, as `Admin::updateApplication` defines it:
 /// - The entries in `removeNodes`, `removeServers` and so on are removed. It is no error if they do not exist.
@@ -32,4 +32,4 @@ namespace muster::descriptor {
     const IceGrid::ApplicationDescriptor& application, const std::string& node,
     const IceGrid::ServerInstanceDescriptor& instance);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

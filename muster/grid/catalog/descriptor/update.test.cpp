@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 [[nodiscard]] std::vector<std::string> ids_of(const IceGrid::ServerDescriptorSeq& servers) {
@@ -203,4 +203,4 @@ TEST(update, does_not_modify_the_original_application) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

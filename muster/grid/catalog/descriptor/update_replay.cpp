@@ -9,7 +9,7 @@
 
 // This file applies the application updates that earlier Muster versions have written to the replication log. Its rules
 // are part of the log's format, so they must not change, even where they differ from Ice's.
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -117,4 +117,4 @@ result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationD
   return after;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

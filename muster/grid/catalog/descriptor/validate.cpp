@@ -1,6 +1,6 @@
 #include "muster/grid/catalog/descriptor/validate.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 result<void> validate(const contents& expanded) {
   if (expanded.problems.empty()) return {};
@@ -11,4 +11,4 @@ result<void> validate(const IceGrid::ApplicationDescriptor& application) {
   return validate(expand_application(application));
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -7,7 +7,7 @@
 
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 using application = IceGrid::ApplicationDescriptor;
@@ -208,4 +208,4 @@ TEST(validate, refuses_invalid_proxy_options) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -6,7 +6,7 @@
 
 #include "muster/base/trim.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -67,4 +67,4 @@ std::string quote_value(std::string_view text) {
   return out;
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 
 /// Parsers for the attributes of a descriptor, such as a server's timeout. A descriptor stores their values as text.
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 [[nodiscard]] std::string_view trim_blanks(std::string_view text) noexcept;
 
@@ -23,4 +23,4 @@ namespace muster::descriptor {
 /// Formats a name or value for an error message or a warning: in quotes, on one line, and shortened if it is long.
 [[nodiscard]] std::string quote_value(std::string_view text);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

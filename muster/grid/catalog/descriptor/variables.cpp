@@ -8,7 +8,7 @@
 
 #include "muster/grid/catalog/descriptor/values.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 namespace {
 
@@ -225,4 +225,4 @@ std::string without_escapes(std::string_view text) {
   return substitute_deferred(text, {}, unused);
 }
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -8,7 +8,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/descriptor/limits.hpp"
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 
 /// The variables of one scope of an application (Ice manual, "Using Descriptor Variables and Parameters"). They hide
 /// those of the outer scope, which must outlive this one.
@@ -68,4 +68,4 @@ class variables {
 /// Removes the escapes from a result of `substitute`, but replaces no `${name}`.
 [[nodiscard]] std::string without_escapes(std::string_view text);
 
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

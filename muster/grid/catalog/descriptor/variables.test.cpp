@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-namespace muster::descriptor {
+namespace muster::grid::catalog::descriptor {
 namespace {
 
 /// The text after both passes of the expansion (`substitute`, then `substitute_deferred`), or the error message.
@@ -109,4 +109,4 @@ RC_GTEST_PROP(variables, the_first_pass_is_idempotent, ()) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor
+}  // namespace muster::grid::catalog::descriptor

@@ -9,7 +9,7 @@
 #include "muster/base/json_output.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 namespace {
 
 /// Refuses an object that has two members with the same name; Boost's parser would silently keep the later one. `text`
@@ -94,4 +94,4 @@ std::string write_document(const boost::json::value& document) {
   return out;
 }
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

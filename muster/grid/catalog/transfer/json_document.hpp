@@ -7,7 +7,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 
 /// Parses JSON, and skips a leading byte order mark. Strings may hold any bytes. Fails with `invalid_argument` on a
 /// syntax error, or if an object has two members with the same name. The message gives the line number.
@@ -19,4 +19,4 @@ namespace muster::transfer {
 
 [[nodiscard]] std::size_t line_number_at(std::string_view text, std::size_t offset);
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

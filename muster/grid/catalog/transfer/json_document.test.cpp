@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 namespace {
 
 TEST(json_document, may_have_a_byte_order_mark_and_crlf_lines) {
@@ -12,4 +12,4 @@ TEST(json_document, may_have_a_byte_order_mark_and_crlf_lines) {
 }
 
 }  // namespace
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

@@ -7,7 +7,7 @@
 #include <boost/pfr/core.hpp>
 #include "muster/grid/catalog/transfer/registry_data.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 
 // In an export of the registry, each struct below is a JSON object. `members_of` returns a struct's members, and
 // `names_of` returns their JSON names in the same order. For IceGrid's types, these are the names in the Slice files.
@@ -24,20 +24,20 @@ inline auto members_of(const registry_data& record) {
                   record.tokens);
 }
 inline auto members_of(const service_instance& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::registration& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::tagged_address& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::host& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::host_listing& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::access_token& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::service_check& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::check_definition& record) {
+inline auto members_of(const registration& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const tagged_address& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const host& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const host_listing& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const access_token& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const service_check& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const check_definition& record) {
   return std::tie(record.id, record.name, record.notes, record.kind, record.interval_ms, record.remove_after_ms,
                   record.target, record.timeout_ms, record.successes_before_passing, record.failures_before_warning,
                   record.failures_before_critical, record.origin, record.method, record.headers, record.body,
                   record.verifies_tls, record.follows_redirects);
 }
-inline auto members_of(const catalog::check_origin& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::check_result& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const check_origin& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const check_result& record) { return boost::pfr::structure_tie(record); }
 
 using name_list = std::vector<std::string_view>;
 
@@ -101,18 +101,18 @@ inline name_list names_of(const registry_data&) {
 }
 
 inline name_list names_of(const service_instance&) { return {"name", "port", "address", "id", "tags", "meta"}; }
-inline name_list names_of(const catalog::registration&) {
+inline name_list names_of(const registration&) {
   return {"instance",          "caller", "passingWeight", "warningWeight",
           "enableTagOverride", "checks", "since",         "taggedAddresses"};
 }
-inline name_list names_of(const catalog::tagged_address&) { return {"address", "port"}; }
-inline name_list names_of(const catalog::host&) {
+inline name_list names_of(const tagged_address&) { return {"address", "port"}; }
+inline name_list names_of(const host&) {
   return {"name", "address", "id", "meta", "taggedAddresses", "checks", "role"};
 }
-inline name_list names_of(const catalog::host_listing&) { return {"node", "services"}; }
-inline name_list names_of(const catalog::access_token&) { return {"name", "right", "hash"}; }
-inline name_list names_of(const catalog::service_check&) { return {"definition", "last"}; }
-inline name_list names_of(const catalog::check_definition&) {
+inline name_list names_of(const host_listing&) { return {"node", "services"}; }
+inline name_list names_of(const access_token&) { return {"name", "right", "hash"}; }
+inline name_list names_of(const service_check&) { return {"definition", "last"}; }
+inline name_list names_of(const check_definition&) {
   return {"id",
           "name",
           "notes",
@@ -131,13 +131,13 @@ inline name_list names_of(const catalog::check_definition&) {
           "verifyTls",
           "followRedirects"};
 }
-inline name_list names_of(const catalog::check_origin&) { return {"address", "machine"}; }
-inline name_list names_of(const catalog::check_result&) { return {"status", "output", "initial"}; }
+inline name_list names_of(const check_origin&) { return {"address", "machine"}; }
+inline name_list names_of(const check_result&) { return {"status", "output", "initial"}; }
 
 // An enumerator is written as its name.
-inline const auto& names_of(catalog::health) { return catalog::health_names; }
-inline const auto& names_of(catalog::check_kind) { return catalog::check_kind_names; }
-inline const auto& names_of(catalog::host_role) { return catalog::host_role_names; }
+inline const auto& names_of(health) { return health_names; }
+inline const auto& names_of(check_kind) { return check_kind_names; }
+inline const auto& names_of(host_role) { return host_role_names; }
 
 /// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. For a
 /// class `C`, `visit` receives a null `C*`.
@@ -157,4 +157,4 @@ bool find_class(const Visit& visit) {
   return std::apply([&](auto... candidates) { return (try_class(candidates) || ...); }, classes{});
 }
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 namespace {
 
 result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications, validated_data& out) {
@@ -39,16 +39,16 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
 
 result<void> add_entry(const catalog::change& change, validated_data& out) {
   std::vector<catalog::row> unused_rows;
-  return catalog::apply(out.state, change, ++out.last_row_key, unused_rows);
+  return apply(out.state, change, ++out.last_row_key, unused_rows);
 }
 
-result<void> add_external_host(const catalog::host_listing& listing, validated_data& out) {
-  const auto add = [&](const std::optional<catalog::registration>& record) {
-    catalog::register_external edit{listing.host, /*keeps_host=*/false, record};
+result<void> add_external_host(const host_listing& listing, validated_data& out) {
+  const auto add = [&](const std::optional<registration>& record) {
+    register_external edit{listing.host, /*keeps_host=*/false, record};
     for (const auto& check : record ? record->checks : listing.host.checks) {
       edit.checks.push_back({record ? record->instance.id : "", check});
     }
-    return add_entry(catalog::change_services{record ? record->since_ms : 0, std::move(edit)}, out);
+    return add_entry(change_services{record ? record->since_ms : 0, std::move(edit)}, out);
   };
   auto added = add(std::nullopt);
   for (const auto& record : listing.instances) {
@@ -98,7 +98,7 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
 
 registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec) {
   registry_data out;
-  for (const auto table : catalog::tables) export_table(table, state, codec, out);
+  for (const auto table : tables) export_table(table, state, codec, out);
   std::ranges::sort(out.applications, {}, [](const IceGrid::ApplicationInfo& info) { return info.descriptor.name; });
   std::ranges::sort(out.objects, {}, &object_data::proxy);
   std::ranges::sort(out.adapters, {}, &adapter_data::id);
@@ -112,8 +112,8 @@ result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>
   std::uint64_t row_key = 0;
   for (const auto& application : applications) {
     const auto info = std::make_shared<const IceGrid::ApplicationInfo>(application);
-    const auto row = catalog::row_of(
-        catalog::application{catalog::interned::make(info->descriptor.name), info, /*in_expanded=*/nullptr, ++row_key});
+    const auto row =
+        row_of(catalog::application{interned::make(info->descriptor.name), info, /*in_expanded=*/nullptr, ++row_key});
     if (const auto added = loader.add(row.table, row.key, row.value.value_or(bytes{})); !added) {
       return fail(added.error());
     }
@@ -126,7 +126,7 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
   if (auto added = add_applications(std::move(data.applications), out); !added) return fail(added.error());
   for (const object_data& object : data.objects) {
     const auto proxy = codec.read(object.proxy);
-    const auto added = proxy ? add_entry(catalog::add_object{object.type, *proxy}, out) : fail(proxy.error());
+    const auto added = proxy ? add_entry(add_object{object.type, *proxy}, out) : fail(proxy.error());
     if (!added) out.skipped.push_back(fmt::format("object '{}': {}", object.proxy, added.error().message));
   }
   for (const adapter_data& adapter : data.adapters) {
@@ -134,36 +134,35 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
     const auto proxy =
         is_new ? codec.read(adapter.proxy) : fail(errc::already_exists, "it appears twice in the imported data");
     const auto added =
-        proxy ? add_entry(catalog::set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
+        proxy ? add_entry(set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
     if (!added) out.skipped.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));
   }
-  for (const catalog::registration& service : data.services) {
+  for (const registration& service : data.services) {
     const auto& id = service.instance.id;
     const bool is_new = out.state.services().find_instance(id) == nullptr;
-    const auto added =
-        is_new ? add_entry(catalog::change_services{service.since_ms, catalog::register_instance{service}}, out)
-               : fail(errc::already_exists, "it appears twice in the imported data");
+    const auto added = is_new ? add_entry(change_services{service.since_ms, register_instance{service}}, out)
+                              : fail(errc::already_exists, "it appears twice in the imported data");
     if (!added) out.skipped.push_back(fmt::format("instance '{}': {}", id, added.error().message));
   }
-  for (const catalog::host_listing& listing : data.external_hosts) {
+  for (const host_listing& listing : data.external_hosts) {
     const auto added = add_external_host(listing, out);
     if (!added) out.skipped.push_back(fmt::format("node '{}': {}", listing.host.name, added.error().message));
   }
-  for (const catalog::access_token& token : data.tokens) {
-    const auto added = add_entry(catalog::put_token{token}, out);
+  for (const access_token& token : data.tokens) {
+    const auto added = add_entry(put_token{token}, out);
     if (!added) out.skipped.push_back(fmt::format("token '{}': {}", token.name, added.error().message));
   }
   return out;
 }
 
 result<void> keep_tokens(const catalog::state& existing, validated_data& imported) {
-  for (const auto& token : catalog::list_of(imported.state.tokens())) {
-    if (auto removed = add_entry(catalog::remove_token{token.name}, imported); !removed) return removed;
+  for (const auto& token : list_of(imported.state.tokens())) {
+    if (auto removed = add_entry(remove_token{token.name}, imported); !removed) return removed;
   }
-  for (const auto& token : catalog::list_of(existing.tokens())) {
-    if (auto added = add_entry(catalog::put_token{token}, imported); !added) return added;
+  for (const auto& token : list_of(existing.tokens())) {
+    if (auto added = add_entry(put_token{token}, imported); !added) return added;
   }
   return {};
 }
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

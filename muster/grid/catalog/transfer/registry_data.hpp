@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 
 struct object_data {
   std::string proxy;
@@ -31,16 +31,16 @@ struct registry_data {
   std::vector<IceGrid::ApplicationInfo> applications;
   std::vector<object_data> objects;
   std::vector<adapter_data> adapters;
-  std::vector<catalog::registration> services{};
-  std::vector<catalog::host_listing> external_hosts{};
-  std::vector<catalog::access_token> tokens{};
+  std::vector<registration> services{};
+  std::vector<host_listing> external_hosts{};
+  std::vector<access_token> tokens{};
 };
 
 /// Converts proxies to and from text. The caller provides these functions, because they need the Ice runtime. `read`
 /// must be the inverse of `write`.
 struct proxy_text_codec {
   std::function<std::string(byte_view)> write;
-  std::function<result<catalog::encoded_proxy>(const std::string&)> read;
+  std::function<result<encoded_proxy>(const std::string&)> read;
 };
 
 /// Converts a state for export. The lists are sorted, so that equal states give equal results.
@@ -64,4 +64,4 @@ struct validated_data {
 /// removal or the creation of a token, and an import must undo neither.
 [[nodiscard]] result<void> keep_tokens(const catalog::state& existing, validated_data& imported);
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

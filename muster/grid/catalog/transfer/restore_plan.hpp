@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 
 /// The changes that restore one application, object or external node from a backup.
 struct restore_step {
@@ -30,7 +30,7 @@ struct restore_step {
 /// `application`. Dynamic adapters, other instances and tokens are not restored. The steps have been tested in this
 /// order on a copy of `current`, and removals come as late as possible. Fails if no order works, or if an application
 /// has an unfinished rollout that is being undone or whose target is not the saved descriptor.
-[[nodiscard]] result<std::vector<restore_step>> plan_restore(const catalog::state& current, const catalog::state& saved,
+[[nodiscard]] result<std::vector<restore_step>> plan_restore(const state& current, const state& saved,
                                                              const std::optional<std::string>& application = {});
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

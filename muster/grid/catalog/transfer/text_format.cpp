@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/transfer/json_document.hpp"
 #include "muster/grid/catalog/transfer/records.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 namespace {
 
 namespace json = boost::json;
@@ -227,4 +227,4 @@ result<registry_data> from_text(std::string_view text) {
   return out;
 }
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

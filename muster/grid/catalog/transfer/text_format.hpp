@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/transfer/registry_data.hpp"
 
-namespace muster::transfer {
+namespace muster::grid::catalog::transfer {
 
 /// Writes the data in the format that docs/reference/formats.md describes.
 [[nodiscard]] std::string to_text(const registry_data& data);
@@ -14,4 +14,4 @@ namespace muster::transfer {
 /// message gives a line number, or a path such as `.objects[2].type`. `text` may be untrusted.
 [[nodiscard]] result<registry_data> from_text(std::string_view text);
 
-}  // namespace muster::transfer
+}  // namespace muster::grid::catalog::transfer

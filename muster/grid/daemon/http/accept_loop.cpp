@@ -5,17 +5,18 @@
 #include "muster/grid/daemon/http/asio_sockets.hpp"
 #include "muster/net/sockets.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
-accept_loop::accept_loop(boost::asio::io_context& context, std::vector<file_descriptor> sockets, handler on_accepted)
+accept_loop::accept_loop(boost::asio::io_context& context, std::vector<os::file_descriptor> sockets,
+                         handler on_accepted)
     : on_accepted_{std::move(on_accepted)} {
   for (auto& socket : sockets) {
     accept(listeners_.emplace_back(to_asio<boost::asio::ip::tcp::acceptor>(context, std::move(socket))));
   }
 }
 
-std::vector<file_descriptor> accept_loop::release() {
-  std::vector<file_descriptor> out;
+std::vector<os::file_descriptor> accept_loop::release() {
+  std::vector<os::file_descriptor> out;
   for (auto& one : listeners_) {
     one.retry_timer.cancel();
     if (one.acceptor.is_open()) out.emplace_back(one.acceptor.release());
@@ -34,4 +35,4 @@ void accept_loop::accept(listener& one) {
   });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -10,7 +10,7 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Accepts the connections of one port, at all of its addresses. Once `context` runs, only its thread may call it.
 class accept_loop {
@@ -18,13 +18,13 @@ class accept_loop {
   /// It may still be called after `release`, for a connection that had already been accepted.
   using handler = std::function<void(boost::asio::ip::tcp::socket)>;
 
-  accept_loop(boost::asio::io_context& context, std::vector<file_descriptor> sockets, handler on_accepted);
+  accept_loop(boost::asio::io_context& context, std::vector<os::file_descriptor> sockets, handler on_accepted);
   accept_loop(const accept_loop&) = delete;
   accept_loop& operator=(const accept_loop&) = delete;
 
   [[nodiscard]] bool is_open() const { return listeners_.front().acceptor.is_open(); }
   /// Stops accepting, and returns the listening sockets. New connections wait in their backlogs until they are closed.
-  std::vector<file_descriptor> release();
+  std::vector<os::file_descriptor> release();
 
  private:
   struct listener {
@@ -38,4 +38,4 @@ class accept_loop {
   std::list<listener> listeners_;  // never empty
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

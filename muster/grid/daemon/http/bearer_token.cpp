@@ -8,7 +8,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 std::string make_bearer_token() {
   std::array<unsigned char, 32> secret{};
@@ -23,4 +23,4 @@ std::string hash_of_token(std::string_view token) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

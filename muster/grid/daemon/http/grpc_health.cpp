@@ -10,7 +10,7 @@
 #include "muster/base/utf8.hpp"
 #include "muster/config/number_text.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 /// Each gRPC message has a prefix: a one-byte compression flag, and the length in four big-endian bytes.
@@ -127,4 +127,4 @@ result<void> read_grpc_health(const port_answer& answer) {
   return {};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -10,7 +10,7 @@
 #include "muster/base/json_output.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 namespace http = boost::beast::http;
@@ -364,4 +364,4 @@ void http_connection::drain(std::size_t bytes_left) {
                     }));
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

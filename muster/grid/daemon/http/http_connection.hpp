@@ -16,7 +16,7 @@
 #include "muster/grid/daemon/http/http_server.hpp"
 #include "muster/grid/daemon/http/http_socket.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 [[nodiscard]] http_response http_error(unsigned status, errc code, std::string_view message);
 /// Formats the status line and the header fields. `length` is unset for a stream of events.
@@ -39,7 +39,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
     std::map<const std::string*, std::size_t> senders_of_body{};
     /// The sockets to pass to the new program; set once a reload has begun. A connection without TLS adds its socket as
     /// soon as it is idle.
-    std::optional<std::vector<file_descriptor>> handed_over{};
+    std::optional<std::vector<os::file_descriptor>> handed_over{};
   };
 
   http_connection(http_socket::tcp::socket socket, pool& owner);
@@ -116,4 +116,4 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   std::shared_ptr<const std::string> large_body_;  ///< the body being sent, if it counts in `pool::unsent_bytes`
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

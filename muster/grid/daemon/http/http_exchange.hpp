@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 struct http_request {
   std::string method;  ///< HEAD arrives as GET, and the server leaves the response's body out
@@ -54,4 +54,4 @@ class http_exchange {
   virtual bool send_event(std::shared_ptr<const std::string> event) = 0;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

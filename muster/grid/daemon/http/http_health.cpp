@@ -5,7 +5,7 @@
 #include "muster/base/json_output.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 namespace {
 
@@ -25,11 +25,11 @@ http_response to_http(const health& replica) {
       {"master", text_or_null(replica.master)},
       {"term", replica.term},
       {"serial", replica.serial},
-      {"trouble", text_or_null(replica.trouble)},
+      {"trouble", text_or_null(replica.status_message)},
       {"waiting", text_or_null(replica.waiting)},
       {"problems", replica.problems},
   };
   return {replica.is_serving ? 200U : 503U, "application/json", serialize_json(body) + "\n"};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -22,7 +22,7 @@
 #include "muster/os/openssl_error.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 namespace asio = boost::asio;
@@ -91,7 +91,7 @@ result<void> copy_certificate(SSL_CTX* from, SSL_CTX* to) {
     return fail(errc::invalid_argument, "cannot serve HTTPS: TLS needs a certificate with its key");
   }
   if (SSL_CTX_use_cert_and_key(to, certificate, key, chain, 1) == 1) return {};
-  return fail(errc::invalid_argument, "cannot serve HTTPS: {}", take_openssl_error());
+  return fail(errc::invalid_argument, "cannot serve HTTPS: {}", os::take_openssl_error());
 }
 
 }  // namespace
@@ -133,7 +133,7 @@ class http_server::loop {
   }
 
   void run() {
-    thread_ = start_thread("http", [this] { context_.run(); });
+    thread_ = os::start_thread("http", [this] { context_.run(); });
   }
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
@@ -256,4 +256,4 @@ void http_server::finish_hand_over(std::chrono::steady_clock::time_point deadlin
   loop_->finish_hand_over(deadline, out);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -15,7 +15,7 @@
 
 struct ssl_ctx_st;
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Makes the response to `GET` for one path. Called on the server's thread for each request, so it must only read data
 /// that any thread may read, and must not block.
@@ -87,4 +87,4 @@ class http_server {
   std::unique_ptr<loop> loop_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -15,7 +15,7 @@
 
 #include "muster/grid/daemon/http/http_health.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -327,4 +327,4 @@ TEST_F(http, names_the_address_that_it_cannot_open) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -9,7 +9,7 @@
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// A TCP connection with or without TLS. Its callbacks have one type, so Asio's templates are compiled only once.
 class http_socket {
@@ -45,4 +45,4 @@ class http_socket {
   std::unique_ptr<tls_stream> tls_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -20,7 +20,7 @@
 #include "muster/os/name_resolver.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 std::string authority_of(const std::string& host, std::uint16_t port) {
@@ -41,7 +41,7 @@ std::string with_full_address(const std::string& host) {
 std::optional<std::string> resource_error_of(int errno_value) {
   const bool is_exhausted =
       errno_value == EMFILE || errno_value == ENFILE || errno_value == ENOBUFS || errno_value == ENOMEM;
-  return is_exhausted ? std::optional{system_message(errno_value)} : std::nullopt;
+  return is_exhausted ? std::optional{os::system_message(errno_value)} : std::nullopt;
 }
 
 /// Holds the system's CA certificates. Loading them takes megabytes and many milliseconds, so it happens on demand, and
@@ -71,9 +71,9 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
                 std::function<void(const result<port_answer>&)> done)
       : loop_{loop}, authorities_{authorities}, check_{std::move(check)}, done_{std::move(done)} {}
 
-  void start(name_resolver& resolver) {
+  void start(os::name_resolver& resolver) {
     timer_ = loop_.call_at(deadline_, [self = shared_from_this()] { self->finish(self->timeout_text()); });
-    if (is_numeric_host(host_)) return connect({host_});
+    if (os::is_numeric_host(host_)) return connect({host_});
     if (host_ == "localhost") return connect({"::1", "127.0.0.1"});
     // A check never uses a name's last addresses, because another host might pass it there.
     const auto on_done = [weak = weak_from_this(), post = loop_.poster()](const auto& found) {
@@ -94,7 +94,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   /// Reports a failed DNS lookup. The resolver does not say whether it ran out of file descriptors, so this function
   /// finds that out by trying to open a socket.
   void fail_lookup(const error& cause) {
-    if (const file_descriptor trial{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)}; !trial) {
+    if (const os::file_descriptor trial{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)}; !trial) {
       resource_error_ = resource_error_of(errno);
     }
     if (cause.code == errc::limit_exceeded) resource_error_ = cause.message;
@@ -124,7 +124,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     } else {
       prepare_request(transfer);
     }
-    transfer.start(deadline_ - now());
+    transfer.start(deadline_ - os::now());
   }
 
   /// Connects to `authority` instead of the URL's host, which then serves only as the TLS server name.
@@ -265,7 +265,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   system_authorities& authorities_;
   const port_check check_;
   const std::string host_{with_full_address(check_.host)};
-  const instant deadline_{now() + check_.timeout};
+  const instant deadline_{os::now() + check_.timeout};
   std::function<void(const result<port_answer>&)> done_;  ///< empty once it has been called
   curl::event_loop::end_handler on_end_{[this](CURLcode code) { handle_end(code); }};
   curl::event_loop::timer timer_{};
@@ -285,12 +285,12 @@ struct port_checker::loop {
   system_authorities authorities;
   curl::event_loop events;
   const std::function<void(std::function<void()>)> post{events.poster()};
-  name_resolver resolver;
+  os::name_resolver resolver;
   std::thread thread;
 };
 
 port_checker::port_checker() : loop_{std::make_unique<loop>()} {
-  loop_->thread = start_thread("checks", [&events = loop_->events] { events.run(); });
+  loop_->thread = os::start_thread("checks", [&events = loop_->events] { events.run(); });
 }
 
 port_checker::~port_checker() {
@@ -314,4 +314,4 @@ void port_checker::ask(port_check check, std::function<void(const result<port_an
   });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

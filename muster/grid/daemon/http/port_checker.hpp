@@ -10,7 +10,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 struct port_check {
   std::string host;
@@ -58,4 +58,4 @@ class port_checker {
   std::unique_ptr<loop> loop_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 std::optional<std::string> resolve_location(const std::string& base, std::string_view location) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url{curl_url(), &curl_url_cleanup};
@@ -22,4 +22,4 @@ std::optional<std::string> resolve_location(const std::string& base, std::string
   return resolved;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

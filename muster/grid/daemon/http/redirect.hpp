@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 
 /// Resolves a redirect's `location` against the URL `base` (RFC 3986, section 5.2), and drops the fragment. Returns
 /// nullopt if libcurl cannot parse either of them. The result may have any scheme.
@@ -13,4 +13,4 @@ namespace muster::os {
 /// `127.0.0.1`. An empty `location` gives the normalized `base`.
 [[nodiscard]] std::optional<std::string> resolve_location(const std::string& base, std::string_view location);
 
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

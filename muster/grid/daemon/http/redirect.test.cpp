@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::os {
+namespace muster::grid::daemon {
 namespace {
 
 TEST(redirect, is_resolved_in_each_form) {
@@ -41,4 +41,4 @@ TEST(redirect, to_something_that_is_no_url_is_refused) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::daemon

@@ -5,7 +5,7 @@
 
 #include <prometheus/text_serializer.h>
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 
 std::vector<prometheus::MetricFamily> collect(const agent_counts& counts) {
   const auto sample = [](auto value, std::vector<prometheus::ClientMetric::Label> names = {}) {
@@ -39,4 +39,4 @@ std::string to_prometheus_text(const agent_counts& counts) {
   return prometheus::TextSerializer{}.Serialize(collect(counts));
 }
 
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

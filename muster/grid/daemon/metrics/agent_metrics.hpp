@@ -9,7 +9,7 @@
 
 #include "muster/base/instant.hpp"
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 
 struct agent_counts {
   bool is_stale{false};
@@ -22,4 +22,4 @@ struct agent_counts {
 [[nodiscard]] std::vector<prometheus::MetricFamily> collect(const agent_counts& counts);
 [[nodiscard]] std::string to_prometheus_text(const agent_counts& counts);
 
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

@@ -6,7 +6,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 
 std::uint64_t counter::value() const noexcept {
   std::uint64_t total = 0;
@@ -50,4 +50,4 @@ histogram::snapshot histogram::read() const {
   return out;
 }
 
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

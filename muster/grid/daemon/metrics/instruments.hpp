@@ -8,7 +8,7 @@
 
 #include "muster/base/instant.hpp"
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 
 /// A counter that only rises. To reduce contention, threads add to different shards, each in its own cache line. This
 /// makes `add` cheap enough to call for every request. `value` sums the shards.
@@ -73,4 +73,4 @@ class histogram {
   std::atomic<std::uint64_t> sum_{0};
 };
 
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

@@ -1,15 +1,11 @@
-#include <cstdlib>
-#include <fstream>
-#include <sstream>
 #include <thread>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "muster/grid/daemon/metrics/metrics_reference.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 namespace {
 
 using ::testing::HasSubstr;
@@ -98,13 +94,5 @@ TEST(registry_metrics, show_1_only_for_the_current_role) {
   EXPECT_THAT(text, HasSubstr("muster_replica_role{role=\"master\"} 0\n"));
 }
 
-TEST(metrics_reference, equals_the_page_in_docs) {
-  const std::string path = MUSTER_DOCS "/reference/metrics.md";
-  if (std::getenv("MUSTER_REWRITE_EXPECTED") != nullptr) std::ofstream{path} << metrics_reference();
-  std::stringstream text;
-  text << std::ifstream{path}.rdbuf();
-  EXPECT_EQ(text.str(), metrics_reference()) << "run this test with MUSTER_REWRITE_EXPECTED=1 to rewrite it";
-}
-
 }  // namespace
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

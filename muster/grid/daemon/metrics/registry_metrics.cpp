@@ -8,7 +8,7 @@
 
 #include "muster/base/utf8.hpp"
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 namespace {
 
 constexpr std::uint64_t microsecond_ns = 1'000;
@@ -311,23 +311,23 @@ registry_metrics::registry_metrics()
       activation_latency{activation_bounds_ns()} {}
 
 void registry_metrics::set_slave(const std::string& name, std::uint64_t lag_changes, bool is_active) {
-  const std::lock_guard guard{slaves_mutex_};
+  const mutex_guard guard{slaves_mutex_};
   slaves_[name] = {lag_changes, is_active};
 }
 
 void registry_metrics::set_problems_and_servers(counts problems_by_kind, counts servers_by_state) {
-  const std::lock_guard guard{slaves_mutex_};
+  const mutex_guard guard{slaves_mutex_};
   grid_.problems = std::move(problems_by_kind);
   grid_.servers = std::move(servers_by_state);
 }
 
 void registry_metrics::set_server_metrics(std::vector<server_metrics> metrics) {
-  const std::lock_guard guard{slaves_mutex_};
+  const mutex_guard guard{slaves_mutex_};
   grid_.metrics = std::move(metrics);
 }
 
 void registry_metrics::remove_slave(const std::string& name) {
-  const std::lock_guard guard{slaves_mutex_};
+  const mutex_guard guard{slaves_mutex_};
   slaves_.erase(name);
 }
 
@@ -342,7 +342,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   collect_nodes(*this, out);
   collect_replication(*this, out);
 
-  const std::lock_guard guard{slaves_mutex_};
+  const mutex_guard guard{slaves_mutex_};
   out.begin_family("muster_problems", "Current problems that this replica has found itself.",
                    prometheus::MetricType::Gauge);
   for (const auto& [kind, count] : grid_.problems) out.add_sample(count, {{"kind", std::string{kind}}});
@@ -365,4 +365,4 @@ std::string to_prometheus_text(const registry_metrics& metrics, std::string_view
   return prometheus::TextSerializer{}.Serialize(metrics.collect(version));
 }
 
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

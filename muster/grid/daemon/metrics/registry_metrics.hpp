@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,9 +13,10 @@
 #include <prometheus/metric_family.h>
 
 #include "muster/base/error.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/grid/daemon/metrics/instruments.hpp"
 
-namespace muster::metrics {
+namespace muster::grid::daemon::metrics {
 
 enum class locate_kind : std::uint8_t { object, adapter, replica_group };
 enum class locate_outcome : std::uint8_t { found, unavailable, unknown };
@@ -156,9 +156,9 @@ class registry_metrics {
 
   // Slaves come and go, so their metrics are in a map with a lock. Ice's dispatch threads never take this lock, so it
   // does not delay locate requests.
-  mutable std::mutex slaves_mutex_;
-  std::map<std::string, slave> slaves_;
-  grid_counts grid_;  ///< guarded by `slaves_mutex_`
+  mutable checked_mutex slaves_mutex_;
+  std::map<std::string, slave> slaves_ MUSTER_GUARDED_BY(slaves_mutex_);
+  grid_counts grid_ MUSTER_GUARDED_BY(slaves_mutex_);
 };
 
 /// The response to `GET /metrics`, in Prometheus' exposition format 0.0.4.
@@ -166,4 +166,4 @@ class registry_metrics {
 
 inline constexpr std::string_view prometheus_content_type = "text/plain; version=0.0.4; charset=utf-8";
 
-}  // namespace muster::metrics
+}  // namespace muster::grid::daemon::metrics

@@ -6,7 +6,7 @@
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 std::optional<http_settings> read_agent_endpoint(value_reader& reader, std::string_view property) {
@@ -27,7 +27,7 @@ std::string local_url_of(const agent_settings& agent) {
   return host.contains(':') ? fmt::format("http://[{}]:{}", host, port) : fmt::format("http://{}:{}", host, port);
 }
 
-result<std::optional<agent_settings>> read_agent_settings(const property_map& properties) {
+result<std::optional<agent_settings>> read_agent_settings(const config::property_map& properties) {
   value_reader reader{properties};
   auto http = read_agent_endpoint(reader, "Muster.Agent.Http.Endpoint");
   if (!http) return std::nullopt;
@@ -66,4 +66,4 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
   return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the agent has no certificate; set IceSSL.CertFile");
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -7,7 +7,7 @@
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// The additional settings of a node that runs as an agent.
 struct agent_settings {
@@ -35,6 +35,6 @@ struct agent_settings {
 
 /// Reads the agent's settings. Returns nothing if Muster.Agent.Http.Endpoint is not set, because the node is then not
 /// an agent.
-[[nodiscard]] result<std::optional<agent_settings>> read_agent_settings(const property_map& properties);
+[[nodiscard]] result<std::optional<agent_settings>> read_agent_settings(const config::property_map& properties);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -5,7 +5,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::string& instance_name) {
   arbiter::options out{.kind = reader.text("Muster.Registry.Arbiter"),
@@ -42,4 +42,4 @@ result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

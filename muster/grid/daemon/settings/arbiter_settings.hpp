@@ -4,7 +4,7 @@
 #include "muster/base/result.hpp"
 #include "muster/config/arbiter_options.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 class value_reader;
 
@@ -12,4 +12,4 @@ class value_reader;
 /// `arbiter::connect`.
 [[nodiscard]] result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::string& instance_name);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

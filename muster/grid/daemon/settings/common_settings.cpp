@@ -6,7 +6,7 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 /// A property of an older version of Ice, and the text that follows its name in the warning.
@@ -66,7 +66,8 @@ result<void> check_anonymous_right(std::string_view name, std::string_view right
   return fail(errc::invalid_argument, "{}={}: expected none, read or register", name, right);
 }
 
-result<void> check_properties(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
+result<void> check_properties(const config::property_map& properties, daemon_kind program,
+                              std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (value.empty() || (!has_icegrid_or_muster_prefix(name) && find_property(name) == nullptr)) continue;
     if (name.starts_with("IceGrid.AdminRouter.")) {
@@ -91,9 +92,9 @@ result<void> require(std::string_view name, std::string_view value) {
   return fail(errc::invalid_argument, "{} is not set; it needs {}", name, allowed_values(*find_property(name)));
 }
 
-property_map discovery_plugin_properties(const property_map& properties) {
+config::property_map discovery_plugin_properties(const config::property_map& properties) {
   constexpr std::string_view prefix = "Ice.Plugin.";
-  property_map out;
+  config::property_map out;
   for (auto it = properties.lower_bound(prefix); it != properties.end() && it->first.starts_with(prefix); ++it) {
     const auto& [name, value] = *it;
     if (value.empty() || value == "0") continue;
@@ -103,17 +104,17 @@ property_map discovery_plugin_properties(const property_map& properties) {
   return out;
 }
 
-locator_settings read_locator(const property_map& properties) {
+locator_settings read_locator(const config::property_map& properties) {
   locator_settings out;
-  out.default_locator = value_of(properties, "Ice.Default.Locator");
+  out.default_locator = config::value_of(properties, "Ice.Default.Locator");
   out.uses_discovery_plugin = !discovery_plugin_properties(properties).empty();
-  out.discovery_instance = value_of(properties, "IceLocatorDiscovery.InstanceName");
-  if (out.discovery_instance.empty()) out.discovery_instance = value_of(properties, "IceGrid.InstanceName");
+  out.discovery_instance = config::value_of(properties, "IceLocatorDiscovery.InstanceName");
+  if (out.discovery_instance.empty()) out.discovery_instance = config::value_of(properties, "IceGrid.InstanceName");
   return out;
 }
 
 result<void> check_default_locator(const locator_settings& locator, bool needs_endpoints) {
-  const auto proxy = parse_proxy(locator.default_locator);
+  const auto proxy = config::parse_proxy(locator.default_locator);
   if (!proxy) {
     return fail(errc::invalid_argument, "Ice.Default.Locator={}: {}; expected <instance>/Locator:<endpoints>",
                 locator.default_locator, proxy.error().message);
@@ -135,12 +136,12 @@ result<void> check_default_locator(const locator_settings& locator, bool needs_e
 std::string instance_name_of(const std::string& configured, const locator_settings& locator) {
   if (!configured.empty()) return configured;
   if (!locator.discovery_instance.empty()) return locator.discovery_instance;
-  const auto proxy = parse_proxy(locator.default_locator);
+  const auto proxy = config::parse_proxy(locator.default_locator);
   return proxy && !proxy->category.empty() ? proxy->category : "IceGrid";
 }
 
 result<void> check_instance_name(std::string_view name, const locator_settings& locator, std::string_view role) {
-  const auto proxy = parse_proxy(locator.default_locator);
+  const auto proxy = config::parse_proxy(locator.default_locator);
   if (!proxy || proxy->category == name) return {};
   return fail(errc::invalid_argument,
               "IceGrid.InstanceName={}: on a {} it must be the category of Ice.Default.Locator, which is '{}' (the "
@@ -148,23 +149,23 @@ result<void> check_instance_name(std::string_view name, const locator_settings& 
               name, role, proxy->category);
 }
 
-result<void> check_default_protocol(const property_map& properties) {
+result<void> check_default_protocol(const config::property_map& properties) {
   constexpr std::string_view protocols = "tcp, ssl, ws, wss";
-  const std::string protocol = value_of(properties, "Ice.Default.Protocol");
-  if (!protocol.empty() && !std::ranges::contains(cluster_transports, protocol)) {
+  const std::string protocol = config::value_of(properties, "Ice.Default.Protocol");
+  if (!protocol.empty() && !std::ranges::contains(config::cluster_transports, protocol)) {
     return fail(errc::invalid_argument, "Ice.Default.Protocol={}: it must be one of {}", protocol, protocols);
   }
   return {};
 }
 
-std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text) {
-  auto endpoints = parse_endpoints(text).value_or(std::vector<endpoint_text>{});
+std::vector<config::endpoint_text> resolved_endpoints(const config::property_map& properties, std::string_view text) {
+  auto endpoints = config::parse_endpoints(text).value_or(std::vector<config::endpoint_text>{});
   const auto value_or = [&](std::string_view name, const char* fallback) {
     const auto found = properties.find(name);
     return found == properties.end() || found->second.empty() ? std::string{fallback} : found->second;
   };
   const std::string host = value_or("Ice.Default.Host", "");
-  for (endpoint_text& endpoint : endpoints) {
+  for (config::endpoint_text& endpoint : endpoints) {
     if (endpoint.transport == "default") endpoint.transport = value_or("Ice.Default.Protocol", "tcp");
     if (!endpoint.host && !host.empty()) endpoint.host = host;
   }
@@ -179,4 +180,4 @@ void warn_if_log_is_lost(const start_options& start, const log_settings& log, st
   }
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

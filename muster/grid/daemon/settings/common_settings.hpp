@@ -11,7 +11,7 @@
 
 // The parts that read_registry_settings and read_node_settings share.
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 enum class daemon_kind { registry, node };
 
@@ -23,16 +23,16 @@ enum class daemon_kind { registry, node };
 /// Refuses unknown `IceGrid.*` and `Muster.*` names, and invalid values of known properties, even unused ones. Only
 /// warns of obsolete properties, and of properties for another program, such as a node property that is given to a
 /// registry.
-[[nodiscard]] result<void> check_properties(const property_map& properties, daemon_kind program,
+[[nodiscard]] result<void> check_properties(const config::property_map& properties, daemon_kind program,
                                             std::vector<std::string>& warnings);
 
 /// Refuses an empty `value` for the property `name`.
 [[nodiscard]] result<void> require(std::string_view name, std::string_view value);
 
 /// The properties `Ice.Plugin.*` that load IceLocatorDiscovery.
-[[nodiscard]] property_map discovery_plugin_properties(const property_map& properties);
+[[nodiscard]] config::property_map discovery_plugin_properties(const config::property_map& properties);
 
-[[nodiscard]] locator_settings read_locator(const property_map& properties);
+[[nodiscard]] locator_settings read_locator(const config::property_map& properties);
 
 /// Checks that Ice.Default.Locator is a proxy whose identity has the name `Locator` or `Locator-<replica name>`. Fails
 /// if the property is not set.
@@ -47,13 +47,14 @@ enum class daemon_kind { registry, node };
 [[nodiscard]] result<void> check_instance_name(std::string_view name, const locator_settings& locator,
                                                std::string_view role);
 
-[[nodiscard]] result<void> check_default_protocol(const property_map& properties);
+[[nodiscard]] result<void> check_default_protocol(const config::property_map& properties);
 
 /// Parses the endpoints, and fills in the defaults from Ice.Default.Protocol and Ice.Default.Host. An invalid text
 /// gives no endpoints.
-[[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
+[[nodiscard]] std::vector<config::endpoint_text> resolved_endpoints(const config::property_map& properties,
+                                                                    std::string_view text);
 
 /// Warns if the log goes to standard error and `--daemon` will close it (no `--noclose`, no Ice.StdErr).
 void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -6,14 +6,14 @@
 #include "muster/base/url.hpp"
 #include "muster/config/number_text.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 result<host_and_port> parse_host_port(std::string_view text) {
   // A text without a colon is the port alone.
   const auto authority = split_authority(text);
   const std::string_view host = authority.port ? authority.host : std::string_view{};
   const std::string_view port = authority.port.value_or(text);
-  const auto number = parse_integer(port);
+  const auto number = config::parse_integer(port);
   if (!number || *number < 0 || *number > 65535 || port.front() == '+') {
     return fail(errc::invalid_argument, "the port must be a number from 0 to 65535");
   }
@@ -27,4 +27,4 @@ result<host_and_port> parse_host_port(std::string_view text) {
   return host_and_port{host.empty() ? "127.0.0.1" : std::string{host}, static_cast<std::uint16_t>(*number)};
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

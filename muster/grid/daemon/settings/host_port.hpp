@@ -6,7 +6,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 struct host_and_port {
   std::string host;
@@ -19,4 +19,4 @@ struct host_and_port {
 /// the port only if the operator names a host. Port 0 means any free port.
 [[nodiscard]] result<host_and_port> parse_host_port(std::string_view text);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

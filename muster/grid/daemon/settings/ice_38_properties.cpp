@@ -9,7 +9,7 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/number_text.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr std::int64_t translated_seconds_max = 86'400;
@@ -21,7 +21,7 @@ constexpr int heartbeat_always = 3;
 
 class ice_38_translator {
  public:
-  explicit ice_38_translator(property_map& properties) : given_{properties}, out_{properties} {}
+  explicit ice_38_translator(config::property_map& properties) : given_{properties}, out_{properties} {}
 
   void translate_outgoing() {
     const scope outgoing{{"Ice.Connection.Client."}, {"Ice.ACM.Client.", "Ice.ACM."}};
@@ -60,7 +60,7 @@ class ice_38_translator {
   /// Translates `PublishedHost` for an adapter that Ice opens itself. This works only if the adapter has fixed ports.
   void translate_published_host(const std::string& adapter) {
     const auto name = adapter + ".PublishedHost";
-    const auto endpoints = parse_endpoints(value_of(given_, adapter + ".Endpoints"));
+    const auto endpoints = config::parse_endpoints(config::value_of(given_, adapter + ".Endpoints"));
     if (!given_.contains(name) || !endpoints || given_.contains(adapter + ".PublishedEndpoints")) return;
     std::vector<std::string> published;
     for (const auto& one : *endpoints) {
@@ -94,7 +94,7 @@ class ice_38_translator {
     // Ice 3.7 has one timeout for both silent and unused connections. So InactivityTimeout can be translated only if it
     // turns off the closing of unused ones.
     const auto inactivity = find(where.sources, "InactivityTimeout");
-    if (parse_integer(value_of(given_, inactivity)).value_or(1) <= 0) {
+    if (config::parse_integer(config::value_of(given_, inactivity)).value_or(1) <= 0) {
       write(*read(where, "InactivityTimeout"), where.targets, "Close", lacks_check ? close_off : close_on_invocation);
     } else if (lacks_check) {
       write(*check, where.targets, "Close", without_check);
@@ -111,7 +111,7 @@ class ice_38_translator {
     const auto name = find(where.sources, suffix);
     if (name.empty()) return std::nullopt;
     out_.erase(name);
-    const auto value = parse_integer(given_.at(name));
+    const auto value = config::parse_integer(given_.at(name));
     if (value) return setting{name, *value > 0 && *value <= translated_seconds_max ? *value : 0};
     ignored_names_.insert(name);
     warnings_.insert(fmt::format("{}={} has no effect, because it is not a whole number", name, given_.at(name)));
@@ -121,7 +121,7 @@ class ice_38_translator {
   /// Sets the Ice 3.7 property. Warns and returns false instead if the operator has set it to another value.
   bool write(const setting& source, const prefixes& targets, const char* suffix, std::int64_t value) {
     const auto winner = find(targets, suffix);
-    if (!winner.empty() && parse_integer(given_.at(winner)) != value) {
+    if (!winner.empty() && config::parse_integer(given_.at(winner)) != value) {
       ignored_names_.insert(source.name);
       warnings_.insert(fmt::format("{} is overridden by {}", source.name, winner));
       return false;
@@ -130,15 +130,15 @@ class ice_38_translator {
     return true;
   }
 
-  const property_map given_;
-  property_map& out_;
+  const config::property_map given_;
+  config::property_map& out_;
   std::set<std::string> warnings_;
   std::set<std::string> ignored_names_;
 };
 
 }  // namespace
 
-std::set<std::string> translate_ice_38(property_map& properties, std::vector<std::string>& warnings) {
+std::set<std::string> translate_ice_38(config::property_map& properties, std::vector<std::string>& warnings) {
   ice_38_translator translator{properties};
   translator.translate_outgoing();
   // Skip the adapter Internal. Only replicas and nodes call it, and their protocols have their own timeouts.
@@ -151,4 +151,4 @@ std::set<std::string> translate_ice_38(property_map& properties, std::vector<std
   return translator.ignored_names();
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

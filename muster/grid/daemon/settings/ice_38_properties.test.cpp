@@ -2,13 +2,13 @@
 
 #include <gmock/gmock.h>
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::ElementsAre;
 
 /// The warnings of a registry with these properties, followed by the properties after the translation.
-std::vector<std::string> translated(property_map properties) {
+std::vector<std::string> translated(config::property_map properties) {
   properties.insert({{"IceGrid.Registry.Client.Endpoints", "tcp"}, {"IceGrid.Registry.Server.Endpoints", "tcp"}});
   std::vector<std::string> out;
   translate_ice_38(properties, out);
@@ -58,4 +58,4 @@ TEST(settings_of_ice_38, a_bad_number_gets_one_warning) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

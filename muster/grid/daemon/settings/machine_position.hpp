@@ -3,7 +3,7 @@
 #include <map>
 #include <string>
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// A machine's location, which is used to find the nearest instance. Any field may be empty.
 struct machine_position {
@@ -20,4 +20,4 @@ struct machine_position {
   return found != meta.end() ? found->second : "";
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

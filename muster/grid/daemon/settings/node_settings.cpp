@@ -5,11 +5,11 @@
 #include "muster/grid/daemon/settings/property_list.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
-property_map discovery_for_servers(const property_map& properties, const std::string& instance_name) {
-  property_map out = discovery_plugin_properties(properties);
+config::property_map discovery_for_servers(const config::property_map& properties, const std::string& instance_name) {
+  config::property_map out = discovery_plugin_properties(properties);
   if (out.empty()) return out;
   out["IceLocatorDiscovery.InstanceName"] = instance_name;
   // Servers do not inherit IceLocatorDiscovery.Reply.Endpoints, because two processes cannot listen on the same port.
@@ -20,7 +20,7 @@ property_map discovery_for_servers(const property_map& properties, const std::st
   return out;
 }
 
-result<node_settings> read_node_values(const property_map& properties) {
+result<node_settings> read_node_values(const config::property_map& properties) {
   value_reader reader{properties};
   node_settings out;
   out.name = reader.text("IceGrid.Node.Name");
@@ -53,9 +53,9 @@ result<node_settings> read_node_values(const property_map& properties) {
   const std::string overrides_text = reader.text("IceGrid.Node.PropertiesOverride");
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
-  if (const auto text = value_of(properties, "Muster.Node.Locator.Endpoint"); !text.empty() && text != "none") {
+  if (const auto text = config::value_of(properties, "Muster.Node.Locator.Endpoint"); !text.empty() && text != "none") {
     const auto wanted = parse_host_port(text);
-    const auto address = wanted ? parse_ip_address(wanted->host) : std::nullopt;
+    const auto address = wanted ? config::parse_ip_address(wanted->host) : std::nullopt;
     if (!address || !address->is_loopback() || wanted->host == "0.0.0.0" || wanted->host == "::") {
       return fail(errc::invalid_argument,
                   "Muster.Node.Locator.Endpoint={}: expected a port on loopback, such as 127.0.0.1:4060, or none",
@@ -83,7 +83,7 @@ result<node_settings> read_node_values(const property_map& properties) {
 }
 
 /// Checks a node that has no collocated registry.
-result<void> check_standalone(const property_map& properties, const node_settings& settings,
+result<void> check_standalone(const config::property_map& properties, const node_settings& settings,
                               const start_options& start) {
   const char* option = start.read_only                 ? "--readonly"
                        : start.force                   ? "--force"
@@ -103,16 +103,16 @@ result<void> check_standalone(const property_map& properties, const node_setting
   return check_instance_name(settings.instance_name, settings.locator, "node");
 }
 
-void warn_of_suspicious_node_settings(const property_map& properties, const node_settings& settings,
+void warn_of_suspicious_node_settings(const config::property_map& properties, const node_settings& settings,
                                       const start_options& start, std::vector<std::string>& warnings) {
   if (settings.redirects_error_to_output && settings.output_directory.empty()) {
     warnings.emplace_back("IceGrid.Node.RedirectErrToOut has no effect, because IceGrid.Node.Output is not set");
   }
-  if (!settings.user_account_mapper.empty() && !value_of(properties, "IceGrid.Node.UserAccounts").empty()) {
+  if (!settings.user_account_mapper.empty() && !config::value_of(properties, "IceGrid.Node.UserAccounts").empty()) {
     warnings.emplace_back("IceGrid.Node.UserAccounts has no effect, because IceGrid.Node.UserAccountMapper is set");
   }
   for (const char* name : {"IceGrid.Node.Data", "IceGrid.Node.Output"}) {
-    const std::string path = value_of(properties, name);
+    const std::string path = config::value_of(properties, name);
     if (!start.changes_directory || path.empty() || path.starts_with('/')) continue;
     warnings.push_back(
         fmt::format("{0}={1} is relative and a daemon's working directory is /, so the directory is /{1}; give an "
@@ -128,10 +128,11 @@ void warn_of_suspicious_node_settings(const property_map& properties, const node
 
 }  // namespace
 
-result<node_settings_with_warnings> read_node_settings(const property_map& properties, const start_options& start) {
+result<node_settings_with_warnings> read_node_settings(const config::property_map& properties,
+                                                       const start_options& start) {
   const bool is_collocated = value_reader{properties}.boolean("IceGrid.Node.CollocateRegistry");
-  property_map for_node;
-  property_map for_registry;
+  config::property_map for_node;
+  config::property_map for_registry;
   for (const auto& property : properties) {
     (is_collocated && !is_node_property(property.first) ? for_registry : for_node).insert(property);
   }
@@ -158,4 +159,4 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
   return node_settings_with_warnings{*std::move(settings), std::move(warnings)};
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

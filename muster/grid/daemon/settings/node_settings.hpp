@@ -12,7 +12,7 @@
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 struct node_trace_settings {
   int activator{};
@@ -43,16 +43,16 @@ struct node_settings {
   std::chrono::seconds wait_time{};  ///< default activation and deactivation timeout of servers
   /// How long a failed server stays disabled. Zero: not at all. Negative: until an administrator enables it.
   std::chrono::seconds disable_on_failure{};
-  property_map properties_override;  ///< properties for all servers; they override those in the descriptors
-  bool allows_endpoints_override{};  ///< an active server's adapter may register again with other endpoints
-  bool allows_root{};                ///< servers may run as root
-  std::int32_t processor_sockets{};  ///< 0: the node counts the machine's CPU sockets
-  std::string user_account_mapper;   ///< proxy of an IceGrid::UserAccountMapper; may be empty
-  std::string user_accounts;         ///< a file that maps users to OS accounts; empty if `user_account_mapper` is set
-  std::string servers_ready_token;   ///< if set, the node prints "<token> ready" when its servers are installed
-  locator_settings locator;          ///< how to find the replicas; may be empty only if `registry` is set
+  config::property_map properties_override;  ///< properties for all servers; they override those in the descriptors
+  bool allows_endpoints_override{};          ///< an active server's adapter may register again with other endpoints
+  bool allows_root{};                        ///< servers may run as root
+  std::int32_t processor_sockets{};          ///< 0: the node counts the machine's CPU sockets
+  std::string user_account_mapper;           ///< proxy of an IceGrid::UserAccountMapper; may be empty
+  std::string user_accounts;        ///< a file that maps users to OS accounts; empty if `user_account_mapper` is set
+  std::string servers_ready_token;  ///< if set, the node prints "<token> ready" when its servers are installed
+  locator_settings locator;         ///< how to find the replicas; may be empty only if `registry` is set
   /// The IceLocatorDiscovery properties that servers inherit, so that they find the same replicas as the node.
-  property_map discovery;
+  config::property_map discovery;
   node_trace_settings trace;
   log_settings log;
   std::optional<registry_settings> registry;  ///< present if IceGrid.Node.CollocateRegistry=1
@@ -73,7 +73,7 @@ struct node_settings_with_warnings {
 };
 
 /// Validates all properties of a node and of its collocated registry, by the rules of `read_registry_settings`.
-[[nodiscard]] result<node_settings_with_warnings> read_node_settings(const property_map& properties,
+[[nodiscard]] result<node_settings_with_warnings> read_node_settings(const config::property_map& properties,
                                                                      const start_options& start = {});
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -5,7 +5,7 @@
 
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 using ::testing::ElementsAre;
@@ -13,14 +13,14 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::StartsWith;
 
-result<node_settings_with_warnings> read_node_with(property_map properties, const start_options& start = {}) {
+result<node_settings_with_warnings> read_node_with(config::property_map properties, const start_options& start = {}) {
   properties.insert({{"IceGrid.Node.Name", "node1"},
                      {"IceGrid.Node.Data", "/data"},
                      {"Ice.Default.Locator", "Shop/Locator:tcp -h localhost -p 1"}});
   return read_node_settings(properties, start);
 }
 
-std::string node_refusal(const property_map& properties, const start_options& start = {}) {
+std::string node_refusal(const config::property_map& properties, const start_options& start = {}) {
   const auto parsed = read_node_with(properties, start);
   return parsed ? "not refused" : parsed.error().message;
 }
@@ -71,13 +71,13 @@ TEST(node_settings, refuse_bad_names_and_values_in_one_line) {
 }
 
 TEST(node_settings, count_the_shared_space_as_private_only_for_an_agent_in_it) {
-  const auto peer = parse_ip_address("100.101.1.2").value();
+  const auto peer = config::parse_ip_address("100.101.1.2").value();
   for (const auto& [address, is_private] : {std::pair{"100.64.0.1", true}, {"10.0.0.1", false}}) {
     const auto parsed =
         read_node_with({{"Muster.Agent.Http.Endpoint", "127.0.0.1:8500"}, {"Muster.Agent.Address", address}});
     const auto services = parsed.value().settings.agent.value().services;
-    EXPECT_EQ(is_in_any(services.check_networks, peer), is_private) << address;
-    EXPECT_EQ(is_in_any(services.dns.networks, peer), is_private) << address;
+    EXPECT_EQ(config::is_in_any(services.check_networks, peer), is_private) << address;
+    EXPECT_EQ(config::is_in_any(services.dns.networks, peer), is_private) << address;
   }
 }
 
@@ -85,7 +85,7 @@ TEST(node_settings, read_overrides_as_a_list_with_quotes) {
   const std::string name = "IceGrid.Node.PropertiesOverride";
   EXPECT_EQ(
       read_node_with({{name, R"(A=1,--B='x, "y"'  "C = a=b" D E= F=it\'s A=2)"}}).value().settings.properties_override,
-      (property_map{{"A", "2"}, {"B", "x, \"y\""}, {"C", "a=b"}, {"D", "1"}, {"F", "it's"}}));
+      (config::property_map{{"A", "2"}, {"B", "x, \"y\""}, {"C", "a=b"}, {"D", "1"}, {"F", "it's"}}));
   EXPECT_THAT(node_refusal({{name, "A='x"}}), HasSubstr("the quote ' is not closed"));
   EXPECT_THAT(node_refusal({{name, "A.Endpoints=tcp -h x"}}), HasSubstr("'-h' is not a property"));
 }
@@ -96,16 +96,16 @@ TEST(node_settings, keep_the_discovery_properties_that_servers_need_to_find_the_
                                       {"IceGrid.InstanceName", "Lab"},
                                       {"IceLocatorDiscovery.Port", "5000"},
                                       {"IceLocatorDiscovery.Reply.Endpoints", "udp -p 5001"}});
-  EXPECT_EQ(parsed.value().settings.discovery, (property_map{{"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
-                                                             {"IceLocatorDiscovery.InstanceName", "Lab"},
-                                                             {"IceLocatorDiscovery.Port", "5000"}}));
+  EXPECT_EQ(parsed.value().settings.discovery, (config::property_map{{"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
+                                                                     {"IceLocatorDiscovery.InstanceName", "Lab"},
+                                                                     {"IceLocatorDiscovery.Port", "5000"}}));
 }
 
 TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
-  property_map properties{{"IceGrid.Registry.Client.Endpoints", "tcp -h localhost -p 1"},
-                          {"IceGrid.Registry.Server.Endpoints", "tcp -h localhost"},
-                          {"IceGrid.Registry.Internal.Endpoints", "tcp -h localhost"},
-                          {"IceGrid.Registry.LMDB.Path", "/db"}};
+  config::property_map properties{{"IceGrid.Registry.Client.Endpoints", "tcp -h localhost -p 1"},
+                                  {"IceGrid.Registry.Server.Endpoints", "tcp -h localhost"},
+                                  {"IceGrid.Registry.Internal.Endpoints", "tcp -h localhost"},
+                                  {"IceGrid.Registry.LMDB.Path", "/db"}};
   EXPECT_THAT(read_node_with(properties).value().warnings, ::testing::Contains(HasSubstr("has no effect")).Times(4));
 
   properties.insert({{"IceGrid.Node.CollocateRegistry", "1"}, {"Ice.Default.Locator", ""}});
@@ -123,4 +123,4 @@ TEST(node_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

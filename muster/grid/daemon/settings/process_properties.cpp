@@ -4,7 +4,7 @@
 #include <array>
 #include <limits>
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 std::span<const property_spec> process_properties() {
   using enum value_kind;
@@ -62,16 +62,17 @@ std::optional<int> parse_syslog_facility(std::string_view name) {
   return std::nullopt;
 }
 
-result<void> check_process_properties(const property_map& properties, const start_options& start,
+result<void> check_process_properties(const config::property_map& properties, const start_options& start,
                                       std::vector<std::string>& warnings) {
   const auto log = read_log_settings(properties);
   if (!log) return fail(log.error());
-  if (const auto name = value_of(properties, "Ice.SyslogFacility"); !name.empty() && !parse_syslog_facility(name)) {
+  if (const auto name = config::value_of(properties, "Ice.SyslogFacility");
+      !name.empty() && !parse_syslog_facility(name)) {
     return fail(errc::invalid_argument,
                 "Ice.SyslogFacility={}: expected a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
   }
   const auto warn_if_no_effect = [&](std::string_view name, bool has_effect, std::string_view reason) {
-    const std::string value = value_of(properties, name);
+    const std::string value = config::value_of(properties, name);
     if (!has_effect && !value.empty() && value != "0") {
       warnings.push_back(fmt::format("{} has no effect, because {}", name, reason));
     }
@@ -82,7 +83,7 @@ result<void> check_process_properties(const property_map& properties, const star
   warn_if_no_effect("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
   warn_if_no_effect("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
   for (const property_spec& spec : process_properties()) {
-    const std::string file = value_of(properties, spec.name);
+    const std::string file = config::value_of(properties, spec.name);
     if (spec.kind != value_kind::path || !start.changes_directory || file.empty() || file.starts_with('/')) continue;
     warnings.push_back(
         fmt::format("{0}={1} is relative and a daemon's working directory is /, so the file is /{1}", spec.name, file));
@@ -90,4 +91,4 @@ result<void> check_process_properties(const property_map& properties, const star
   return {};
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

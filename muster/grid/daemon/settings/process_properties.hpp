@@ -9,7 +9,7 @@
 #include "muster/grid/daemon/settings/property_table.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// The Ice properties that set where a daemon's log and output go, and as which user it runs.
 [[nodiscard]] std::span<const property_spec> process_properties();
@@ -18,7 +18,7 @@ namespace muster::config {
 [[nodiscard]] std::optional<int> parse_syslog_facility(std::string_view name);
 
 /// Refuses invalid log settings. Warns of log properties that have no effect, and of relative paths in a daemon.
-[[nodiscard]] result<void> check_process_properties(const property_map& properties, const start_options& start,
+[[nodiscard]] result<void> check_process_properties(const config::property_map& properties, const start_options& start,
                                                     std::vector<std::string>& warnings);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -5,7 +5,7 @@
 
 #include "muster/base/trim.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 bool is_one_of(char c, std::string_view characters) { return characters.contains(c); }
@@ -33,10 +33,10 @@ result<std::vector<std::string>> split_entries(std::string_view list) {
 
 }  // namespace
 
-result<property_map> parse_property_list(std::string_view list) {
+result<config::property_map> parse_property_list(std::string_view list) {
   const auto entries = split_entries(list);
   if (!entries) return fail(entries.error());
-  property_map out;
+  config::property_map out;
   for (std::string_view entry : *entries) {
     if (entry.starts_with("--")) entry.remove_prefix(2);
     const std::size_t equals = entry.find('=');
@@ -49,4 +49,4 @@ result<property_map> parse_property_list(std::string_view list) {
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

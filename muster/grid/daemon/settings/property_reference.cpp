@@ -5,7 +5,7 @@
 #include "muster/grid/daemon/settings/process_properties.hpp"
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 std::string_view unit_text(value_kind kind) {
@@ -163,9 +163,9 @@ A node finds the replicas in one of three ways, and configures its servers to fi
       "effect, because the node does not listen.\n",
       node_adapter);
   out += fmt::format("`{}` is configured like [other proxies](properties.md#proxies).\n", node_proxy);
-  out += "\n## The agent\n\n[`muster agent`](agents.md) sets these properties from its options.\n\n";
+  out += "\n## The agent\n\n[`muster agent`](../guide/agents.md) sets these properties from its options.\n\n";
   append_table(out, agent_properties());
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

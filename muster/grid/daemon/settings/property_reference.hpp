@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// Returns the text of docs/reference/properties.md, which describes the registry's properties.
 /// `--list-properties` prints it.
@@ -11,4 +11,4 @@ namespace muster::config {
 /// Returns the text of docs/reference/node-properties.md, which describes a node's properties.
 [[nodiscard]] std::string node_property_reference();
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -9,7 +9,7 @@
 
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 void expect_file_equals(const std::string& path, const std::string& generated) {
@@ -47,4 +47,4 @@ TEST(property_table, finds_properties_that_consist_of_an_adapter_or_proxy_name_a
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

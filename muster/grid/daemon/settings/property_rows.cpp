@@ -5,7 +5,7 @@
 
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 using enum value_kind;
@@ -387,8 +387,8 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "within 5 s. With a local locator it also keeps those that start on demand. `muster agent` sets it.",
      ""},
     {"Muster.Node.KeepRemovedData", seconds, "604800", 0, int_max, supported,
-     "How long the node keeps the [data of a removed server](programs.md#the-data-of-servers). With 0 it deletes that "
-     "data at once.",
+     "How long the node keeps the [data of a removed server](../guide/programs.md#the-data-of-servers). With 0 it "
+     "deletes that data at once.",
      ""},
     {"IceGrid.Node.Output", path, "", 0, 0, supported,
      "Directory for the files <server>.out and <server>.err. It is created if it is missing and its parent exists. A "
@@ -530,7 +530,7 @@ constexpr auto adapter_rows = std::to_array<property_spec>({
     {"ThreadPool.ThreadIdleTime", integer, "", 0, int_max, passed_to_ice, "", ""},
     {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_to_ice, "", ""},
     {"PublishedHost", text, "", 0, 0, supported,
-     "Host in the proxies of this adapter; see [Ice 3.8](icegrid.md#settings-of-ice-38).", ""},
+     "Host in the proxies of this adapter; see [Ice 3.8](../guide/from-icegrid.md#settings-of-ice-38).", ""},
     {"MaxConnections", text, "", 0, 0, ignored, "Largest number of connections (Ice 3.8).",
      "Ice 3.7 has no such limit."},
     {"AllowedOrigins", text, "", 0, 0, ignored, "Web pages that may open a WebSocket connection (Ice 3.8).",
@@ -591,4 +591,4 @@ std::span<const std::string_view> registry_adapters() { return adapters; }
 std::span<const property_spec> proxy_suffixes() { return proxy_rows; }
 std::span<const std::string_view> registry_proxies() { return proxies; }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -10,7 +10,7 @@
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 struct property_line {
@@ -51,7 +51,7 @@ bool has_stray_quotes(std::string_view name, std::string_view value) {
   return spec->kind == value_kind::path || spec->kind == value_kind::identity;
 }
 
-bool has_known_prefix(const property_map& properties, const std::string& name) {
+bool has_known_prefix(const config::property_map& properties, const std::string& name) {
   // The prefix IceGridAdmin is accepted because icegridadmin often reads the same configuration file, and because a
   // node uses these properties to log in for --deploy.
   constexpr auto known_prefixes = std::to_array<std::string_view>(
@@ -103,13 +103,13 @@ bool is_numeric_ice_property(std::string_view name) {
 }
 
 bool is_int32(std::string_view value) {
-  const auto number = parse_integer(value);
+  const auto number = config::parse_integer(value);
   return number && std::in_range<std::int32_t>(*number);
 }
 
 /// Returns why an Ice 3.8 adapter property has no effect, or an empty string if it has one. This concerns the
 /// properties that `translate_ice_38` did not translate.
-std::string untranslated_reason(const property_map& properties, std::string_view name) {
+std::string untranslated_reason(const config::property_map& properties, std::string_view name) {
   const auto* spec = find_property(name);
   if (spec == nullptr || spec->support_level != support::supported) return {};
   if (spec->name.starts_with("Connection.")) return "Ice 3.7 has no such setting for this adapter";
@@ -120,7 +120,7 @@ std::string untranslated_reason(const property_map& properties, std::string_view
 }
 
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
-std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
+std::string no_effect_reason(const config::property_map& properties, std::string_view name, std::string_view value) {
   // A registry, recognized by its LMDB.Path, ignores this property and always uses 3 (CloseOnInvocationAndIdle).
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
@@ -136,7 +136,7 @@ std::string no_effect_reason(const property_map& properties, std::string_view na
   }
   constexpr std::string_view discovery_enabled = "IceGrid.Registry.Discovery.Enabled";
   if (name.starts_with("IceGrid.Registry.Discovery.") && name != discovery_enabled &&
-      value_of(properties, discovery_enabled) == "0") {
+      config::value_of(properties, discovery_enabled) == "0") {
     return fmt::format("{} is 0", discovery_enabled);
   }
   for (const char* session : {"IceGrid.Registry.Session", "IceGrid.Registry.AdminSession"}) {
@@ -156,7 +156,7 @@ std::string no_effect_reason(const property_map& properties, std::string_view na
 }  // namespace
 
 void property_sources::add_file(std::string_view file, std::string_view text) {
-  property_map values;
+  config::property_map values;
   for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const auto [name, value] = split_line(text.substr(0, end));
@@ -184,14 +184,14 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
   }
 }
 
-std::string property_sources::explain(std::string message, const property_map& properties) const {
+std::string property_sources::explain(std::string message, const config::property_map& properties) const {
   // Find the longest property name with which the message begins. The first word is not enough, because a name may
   // contain spaces: the line "export A.B=1" sets the property "export A.B".
   std::string name{first_word(message)};
   for (const auto& [candidate, unused] : locations_) {
     if (candidate.size() > name.size() && message.starts_with(candidate + ' ')) name = candidate;
   }
-  if (is_quoted(value_of(properties, name))) message += "; Ice takes the quotes literally, so remove them";
+  if (is_quoted(config::value_of(properties, name))) message += "; Ice takes the quotes literally, so remove them";
   if (const auto location = locations_.find(name); location != locations_.end()) {
     message += fmt::format(" ({})", location->second);
   } else if (const auto bad_line = locations_without_value_.find(name); bad_line != locations_without_value_.end()) {
@@ -200,7 +200,7 @@ std::string property_sources::explain(std::string message, const property_map& p
   return message;
 }
 
-void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings) {
+void warn_of_unused_properties(const config::property_map& properties, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
     if (is_numeric_ice_property(name) && !is_int32(value)) {
@@ -215,4 +215,4 @@ void warn_of_unused_properties(const property_map& properties, std::vector<std::
   }
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -7,7 +7,7 @@
 
 #include "muster/config/property_map.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// Records the file and line of each property, so that errors and warnings can name them. Ice's own parser keeps only
 /// the values.
@@ -23,7 +23,7 @@ class property_sources {
 
   /// Takes a message that begins with the name of a property, and appends the property's file and line. If the value is
   /// in quotes or the line lacks `=`, the result points that out too.
-  [[nodiscard]] std::string explain(std::string message, const property_map& properties) const;
+  [[nodiscard]] std::string explain(std::string message, const config::property_map& properties) const;
 
  private:
   std::map<std::string, std::string> locations_;
@@ -33,6 +33,6 @@ class property_sources {
 
 /// Adds a warning for each property that has an unknown prefix, belongs to a disabled feature, or has a value that is
 /// ignored or is in quotes by mistake.
-void warn_of_unused_properties(const property_map& properties, std::vector<std::string>& warnings);
+void warn_of_unused_properties(const config::property_map& properties, std::vector<std::string>& warnings);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -12,7 +12,7 @@
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/process_properties.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr std::array<std::string_view, 5> log_levels{"error", "warning", "info", "debug", "trace"};
@@ -92,20 +92,20 @@ bool is_numeric_kind(value_kind kind) {
 
 result<void> check_form(const property_spec& spec, std::string_view value) {
   if (is_numeric_kind(spec.kind)) {
-    const auto number = parse_integer(value);
+    const auto number = config::parse_integer(value);
     if (!number || *number < spec.min || *number > spec.max) return fail(errc::invalid_argument, "");
     return {};
   }
   switch (spec.kind) {
     case value_kind::endpoints:
-      if (auto parsed = parse_endpoints(value); !parsed) return fail(parsed.error());
+      if (auto parsed = config::parse_endpoints(value); !parsed) return fail(parsed.error());
       return {};
     case value_kind::proxy:
-      if (auto parsed = parse_proxy(value); !parsed) return fail(parsed.error());
+      if (auto parsed = config::parse_proxy(value); !parsed) return fail(parsed.error());
       return {};
     case value_kind::proxy_options:
       // Check the options by parsing them as part of a proxy with the dummy identity "any".
-      if (auto parsed = parse_proxy("any " + std::string{value}); !parsed) return fail(parsed.error());
+      if (auto parsed = config::parse_proxy("any " + std::string{value}); !parsed) return fail(parsed.error());
       return {};
     case value_kind::host_port:
       if (auto parsed = parse_host_port(value); !parsed) return fail(parsed.error());
@@ -196,4 +196,4 @@ result<void> check_value(std::string_view name, const property_spec& spec, std::
               allowed_values(spec));
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -8,7 +8,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// The form of a property's value.
 enum class value_kind : std::uint8_t {
@@ -86,4 +86,4 @@ inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
 /// Checks a value against its spec. The error's message is one line for the operator.
 [[nodiscard]] result<void> check_value(std::string_view name, const property_spec& spec, std::string_view value);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

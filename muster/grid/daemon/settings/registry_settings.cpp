@@ -13,7 +13,7 @@
 #include "muster/grid/daemon/settings/settings_checks.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr std::uint64_t mebibyte = 1024 * 1024;
@@ -174,14 +174,15 @@ log_settings read_log(value_reader& reader) {
 
 }  // namespace
 
-result<log_settings> read_log_settings(const property_map& properties) {
+result<log_settings> read_log_settings(const config::property_map& properties) {
   value_reader reader{properties};
   auto out = read_log(reader);
   if (!reader.outcome()) return fail(reader.outcome().error());
   return out;
 }
 
-result<settings_with_warnings> read_registry_settings(const property_map& properties, const start_options& start) {
+result<settings_with_warnings> read_registry_settings(const config::property_map& properties,
+                                                      const start_options& start) {
   settings_with_warnings out;
   if (auto status = check_properties(properties, daemon_kind::registry, out.warnings); !status) {
     return fail(status.error());
@@ -227,7 +228,7 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
   if (const auto& text = settings.icegrid_locator; !text.empty()) {
-    const auto proxy = parse_proxy(text);
+    const auto proxy = config::parse_proxy(text);
     if (!proxy || proxy->endpoints.empty() || proxy->name != "Locator") {
       return fail(errc::invalid_argument,
                   "Muster.Registry.IceGrid.Locator={}: expected <instance>/Locator:tcp -h HOST -p PORT", text);
@@ -257,4 +258,4 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -14,7 +14,7 @@
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/settings/service_settings.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// As in IceGrid, the replica with exactly this name is the master, until the role is handed over.
 inline constexpr std::string_view master_replica_name = "Master";
@@ -214,7 +214,7 @@ struct settings_with_warnings {
 
 /// Reads the log settings, such as Muster.Log.Level and Ice.LogFile, for any subcommand of `muster`. An invalid value
 /// gives the same error as in `read_registry_settings`.
-[[nodiscard]] result<log_settings> read_log_settings(const property_map& properties);
+[[nodiscard]] result<log_settings> read_log_settings(const config::property_map& properties);
 
 /// Validates all properties of the registry. Opens no file or endpoint.
 ///
@@ -223,7 +223,7 @@ struct settings_with_warnings {
 ///   A warning would not be enough, because the misspelt property may be a security setting.
 /// - A property of a node, or an IceGrid property that has no effect in Muster, gives a warning.
 /// - Properties of other subsystems (`Ice.`, `IceSSL.` …) are ignored unless the registry needs them.
-[[nodiscard]] result<settings_with_warnings> read_registry_settings(const property_map& properties,
+[[nodiscard]] result<settings_with_warnings> read_registry_settings(const config::property_map& properties,
                                                                     const start_options& start = {});
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

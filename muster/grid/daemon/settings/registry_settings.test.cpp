@@ -8,7 +8,7 @@
 
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 using namespace std::chrono_literals;
@@ -18,8 +18,8 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 /// Reads lines of `name=value`, like a configuration file.
-property_map properties_of(const std::string& text) {
-  property_map out;
+config::property_map properties_of(const std::string& text) {
+  config::property_map out;
   std::istringstream lines{text};
   for (std::string line; std::getline(lines, line);) {
     if (const auto equals = line.find('='); equals != std::string::npos) {
@@ -29,8 +29,8 @@ property_map properties_of(const std::string& text) {
   return out;
 }
 
-property_map master_with(const std::string& extra_lines) {
-  property_map out = properties_of(R"(IceGrid.Registry.Client.Endpoints=tcp -h localhost -p 4061
+config::property_map master_with(const std::string& extra_lines) {
+  config::property_map out = properties_of(R"(IceGrid.Registry.Client.Endpoints=tcp -h localhost -p 4061
 IceGrid.Registry.Server.Endpoints=tcp -h localhost
 IceGrid.Registry.Internal.Endpoints=tcp -h localhost
 IceGrid.Registry.LMDB.Path=/var/lib/muster
@@ -39,23 +39,23 @@ IceGrid.Registry.LMDB.Path=/var/lib/muster
   return out;
 }
 
-property_map slave_with(const std::string& extra_lines) {
+config::property_map slave_with(const std::string& extra_lines) {
   return master_with("IceGrid.Registry.ReplicaName=Replica1\n" + extra_lines);
 }
 
-registry_settings settings_of(const property_map& properties, const start_options& start = {}) {
+registry_settings settings_of(const config::property_map& properties, const start_options& start = {}) {
   auto parsed = read_registry_settings(properties, start);
   EXPECT_TRUE(parsed) << parsed.error().message;
   return parsed ? parsed->settings : registry_settings{};
 }
 
-std::vector<std::string> warnings_of(const property_map& properties, const start_options& start = {}) {
+std::vector<std::string> warnings_of(const config::property_map& properties, const start_options& start = {}) {
   auto parsed = read_registry_settings(properties, start);
   EXPECT_TRUE(parsed) << parsed.error().message;
   return parsed ? parsed->warnings : std::vector<std::string>{};
 }
 
-std::string refusal_of(const property_map& properties, const start_options& start = {}) {
+std::string refusal_of(const config::property_map& properties, const start_options& start = {}) {
   const auto parsed = read_registry_settings(properties, start);
   return parsed ? "not refused" : parsed.error().message;
 }
@@ -152,7 +152,7 @@ std::string non_default_value(const property_spec& spec) {
 }
 
 TEST(registry_settings, let_every_supported_property_have_an_effect) {
-  property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
+  config::property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
   base.insert({{"Muster.Registry.Http.Endpoint", "8"},
                {"IceSSL.CertFile", "own.pem"},
                {"Muster.Registry.Arbiter", "kubernetes"},
@@ -167,7 +167,7 @@ TEST(registry_settings, let_every_supported_property_have_an_effect) {
     if (spec.name.ends_with(".IceGrid.Username") || spec.name.ends_with(".IceGrid.Password")) continue;
     // Replicas, nodes and commands all read this from their communicator; test_local_users.py shows its effect.
     if (spec.name == "Muster.Peers.RequireOwnUser") continue;
-    property_map changed = base;
+    config::property_map changed = base;
     // `base` already takes the instance name "Other" from its locator.
     changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : non_default_value(spec);
     EXPECT_FALSE(settings_of(changed) == before) << spec.name;
@@ -230,7 +230,7 @@ TEST(registry_settings, do_not_mistake_an_admin_router_property_for_a_node_prope
 }
 
 TEST(registry_settings, name_the_replacement_of_the_obsolete_database_property) {
-  property_map properties = master_with("IceGrid.Registry.Data=/old");
+  config::property_map properties = master_with("IceGrid.Registry.Data=/old");
   properties.erase("IceGrid.Registry.LMDB.Path");
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.LMDB.Path is not set"));
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.Data=/old is for Ice versions before 3.7"));
@@ -261,7 +261,7 @@ TEST(registry_settings, refuse_a_bad_value_in_one_line_that_names_the_property_a
 TEST(registry_settings, require_endpoints_and_a_database) {
   for (const char* name : {"IceGrid.Registry.Client.Endpoints", "IceGrid.Registry.Server.Endpoints",
                            "IceGrid.Registry.Internal.Endpoints", "IceGrid.Registry.LMDB.Path"}) {
-    property_map properties = master_with("");
+    config::property_map properties = master_with("");
     properties.erase(name);
     EXPECT_THAT(refusal_of(properties), HasSubstr(std::string{name} + " is not set")) << name;
   }
@@ -383,7 +383,7 @@ TEST(registry_settings, refuse_an_invalid_protocol_message_size_or_proxy_option)
 }
 
 TEST(registry_settings, refuse_start_options_that_do_not_apply) {
-  const property_map slave = slave_with("Ice.Default.Locator=IceGrid/Locator:tcp -h localhost -p 1");
+  const config::property_map slave = slave_with("Ice.Default.Locator=IceGrid/Locator:tcp -h localhost -p 1");
   EXPECT_THAT(refusal_of(slave, {.read_only = true}), HasSubstr("--readonly: replica Replica1 is a slave"));
   EXPECT_THAT(refusal_of(slave, {.force = true}), HasSubstr("--force: replica Replica1 is a slave"));
   EXPECT_THAT(refusal_of(slave, {.initialise_from_replica = "Replica1"}), HasSubstr("the name of another replica"));
@@ -442,7 +442,7 @@ TEST(registry_settings, warn_about_a_null_permissions_verifier_with_the_wrong_in
 // Security warnings.
 
 TEST(registry_settings, warn_about_unprotected_endpoints_except_with_nowarn) {
-  const property_map unprotected = master_with(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
+  const config::property_map unprotected = master_with(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
 IceGrid.Registry.Server.Endpoints=tcp
 IceGrid.Registry.Internal.Endpoints=tcp
 IceGrid.Registry.AdminSessionManager.Endpoints=tcp
@@ -466,7 +466,7 @@ TEST(registry_settings, do_not_warn_of_endpoints_that_ice_puts_on_loopback) {
 
 RC_GTEST_PROP(registry_settings, any_name_and_value_is_accepted_or_refused_with_a_message,
               (const std::string& name, const std::string& value)) {
-  property_map properties = master_with("");
+  config::property_map properties = master_with("");
   properties["IceGrid.Registry." + name] = value;
   properties["IceGrid.Registry.Client.Endpoints"] = value;
   const auto parsed = read_registry_settings(properties);
@@ -474,4 +474,4 @@ RC_GTEST_PROP(registry_settings, any_name_and_value_is_accepted_or_refused_with_
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

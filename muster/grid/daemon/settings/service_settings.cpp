@@ -6,17 +6,17 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 /// Appends the networks that `property` lists to `networks`. Returns whether the list also contains `keyword`.
 result<bool> read_networks(value_reader& reader, std::string_view property, std::string_view keyword,
-                           std::vector<ip_network>& networks) {
+                           std::vector<config::ip_network>& networks) {
   bool has_keyword = false;
   for (const auto& word : reader.list(property)) {
     if (word == keyword) {
       has_keyword = true;
-    } else if (const auto network = parse_ip_network(word)) {
+    } else if (const auto network = config::parse_ip_network(word)) {
       networks.push_back(*network);
     } else {
       return fail(errc::invalid_argument,
@@ -38,17 +38,17 @@ result<std::string> read_dns_name(value_reader& reader, std::string_view propert
               reader.raw(property), bytes_max, punctuation);
 }
 
-void add_networks(std::vector<ip_network>& networks, std::initializer_list<std::string_view> added) {
-  for (const auto network : added) networks.push_back(parse_ip_network(network).value());
+void add_networks(std::vector<config::ip_network>& networks, std::initializer_list<std::string_view> added) {
+  for (const auto network : added) networks.push_back(config::parse_ip_network(network).value());
 }
 
 /// Adds the private address ranges. Tailscale and some clouds use 100.64.0.0/10 (RFC 6598) as a private network, but
 /// elsewhere it is shared with the provider's other customers. So that range is added only if it contains
 /// `own_address`.
-void add_private_networks(std::vector<ip_network>& networks, std::string_view own_address) {
+void add_private_networks(std::vector<config::ip_network>& networks, std::string_view own_address) {
   add_networks(networks, {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"});
-  const auto shared_space = parse_ip_network("100.64.0.0/10").value();
-  if (const auto own = parse_ip_address(own_address); own && shared_space.contains(*own)) {
+  const auto shared_space = config::parse_ip_network("100.64.0.0/10").value();
+  if (const auto own = config::parse_ip_address(own_address); own && shared_space.contains(*own)) {
     networks.push_back(shared_space);
   }
 }
@@ -73,7 +73,7 @@ result<dns_settings> read_dns(value_reader& reader, const std::string& prefix, s
 bool is_any_beyond_loopback(value_reader& reader, std::initializer_list<std::string_view> ports) {
   return std::ranges::any_of(ports, [&](std::string_view port) {
     const auto endpoint = parse_host_port(reader.text(fmt::format("Muster.{}.Endpoint", port)));
-    return endpoint && !endpoint_text{"tcp", endpoint->host, /*port=*/{}}.is_loopback();
+    return endpoint && !config::endpoint_text{"tcp", endpoint->host, /*port=*/{}}.is_loopback();
   });
 }
 
@@ -118,4 +118,4 @@ result<service_settings> read_agent_service_settings(value_reader& reader) {
   return out;
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

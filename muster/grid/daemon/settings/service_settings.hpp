@@ -8,7 +8,7 @@
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/machine_position.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 class value_reader;
 
@@ -16,7 +16,7 @@ struct dns_settings {
   std::string host{};  ///< the DNS server's address; empty if DNS is off
   std::uint16_t port{};
   std::string domain{};  ///< in lower case, without the last dot; `consul` is always answered too
-  std::vector<ip_network> networks{};
+  std::vector<config::ip_network> networks{};
   std::uint32_t ttl_s{};
 
   friend bool operator==(const dns_settings&, const dns_settings&) = default;
@@ -25,7 +25,7 @@ struct dns_settings {
 struct service_settings {
   std::string datacenter{"dc1"};  ///< in lower case
   bool checks_callers{true};      ///< the master may run a check against the address that registered it
-  std::vector<ip_network> check_networks{};
+  std::vector<config::ip_network> check_networks{};
   std::chrono::seconds remove_after_min{};
   std::chrono::seconds adapter_check_interval{};  ///< if zero, dynamic adapters are not checked
   /// How long an adapter that fails its checks stays withdrawn before it is removed; zero means forever.
@@ -48,4 +48,4 @@ struct service_settings {
 /// Like `read_service_settings`, but reads an agent's properties.
 [[nodiscard]] result<service_settings> read_agent_service_settings(value_reader& reader);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

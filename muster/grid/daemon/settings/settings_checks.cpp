@@ -8,12 +8,12 @@
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 /// Fails if the path of the database is not set. Before Ice 3.7 the property was IceGrid.Registry.Data; if only that
 /// property is set, the error message points this out.
-result<void> require_database(const property_map& properties, const registry_settings& settings) {
+result<void> require_database(const config::property_map& properties, const registry_settings& settings) {
   if (settings.database.path.empty() && properties.contains("IceGrid.Registry.Data")) {
     return fail(errc::invalid_argument,
                 "IceGrid.Registry.LMDB.Path is not set; it needs a directory for the database "
@@ -111,12 +111,12 @@ result<void> check_numeric_limits(const registry_settings& settings) {
 }
 
 result<void> check_discovery(const discovery_settings& discovery) {
-  const auto endpoints = parse_endpoints(discovery.endpoints);
+  const auto endpoints = config::parse_endpoints(discovery.endpoints);
   if (!endpoints) {
     return fail(errc::invalid_argument, "IceGrid.Registry.Discovery.Endpoints={}: {}", discovery.endpoints,
                 endpoints.error().message);
   }
-  for (const endpoint_text& endpoint : *endpoints) {
+  for (const config::endpoint_text& endpoint : *endpoints) {
     if (endpoint.transport == "udp") continue;
     return fail(errc::invalid_argument, "IceGrid.Registry.Discovery.Endpoints={}: use udp endpoints only",
                 discovery.endpoints);
@@ -126,9 +126,10 @@ result<void> check_discovery(const discovery_settings& discovery) {
 
 /// Fails if all endpoints in `text` use udp, because Ice cannot send replies over udp.
 result<void> check_not_only_udp(std::string_view name, const std::string& text) {
-  const auto endpoints = parse_endpoints(text);
-  if (!endpoints ||
-      std::ranges::any_of(*endpoints, [](const endpoint_text& endpoint) { return endpoint.transport != "udp"; })) {
+  const auto endpoints = config::parse_endpoints(text);
+  if (!endpoints || std::ranges::any_of(*endpoints, [](const config::endpoint_text& endpoint) {
+        return endpoint.transport != "udp";
+      })) {
     return {};
   }
   return fail(errc::invalid_argument, "{}={}: udp cannot carry replies; add at least one endpoint with {}", name, text,
@@ -137,11 +138,11 @@ result<void> check_not_only_udp(std::string_view name, const std::string& text) 
 
 /// Checks Ice.Default.Protocol and Ice.MessageSizeMax. A replica that copies another replica's data (`copies_data`)
 /// receives large messages, so its Ice.MessageSizeMax must not be too small.
-result<void> check_ice_properties(const property_map& properties, bool copies_data) {
+result<void> check_ice_properties(const config::property_map& properties, bool copies_data) {
   if (auto status = check_default_protocol(properties); !status) return status;
-  const std::string size_text = value_of(properties, "Ice.MessageSizeMax");
+  const std::string size_text = config::value_of(properties, "Ice.MessageSizeMax");
   constexpr std::int64_t min_kb = 512;
-  const auto size_kb = parse_integer(size_text);
+  const auto size_kb = config::parse_integer(size_text);
   if (copies_data && size_kb && *size_kb > 0 && *size_kb < min_kb) {
     return fail(errc::invalid_argument,
                 "Ice.MessageSizeMax={}: replicas send each other messages of up to 320 KB. On a slave, or with "
@@ -153,31 +154,32 @@ result<void> check_ice_properties(const property_map& properties, bool copies_da
 }
 
 /// Checks the syntax of Ice.Admin.Endpoints. Ice opens these endpoints, not the registry.
-result<void> check_admin_endpoints(const property_map& properties) {
-  const std::string admin_endpoints = value_of(properties, "Ice.Admin.Endpoints");
+result<void> check_admin_endpoints(const config::property_map& properties) {
+  const std::string admin_endpoints = config::value_of(properties, "Ice.Admin.Endpoints");
   if (admin_endpoints.empty()) return {};
-  const auto endpoints = parse_endpoints(admin_endpoints);
+  const auto endpoints = config::parse_endpoints(admin_endpoints);
   if (endpoints) return {};
   return fail(errc::invalid_argument, "Ice.Admin.Endpoints={}: {}; expected {}", admin_endpoints,
               endpoints.error().message, allowed_values(*find_property("IceGrid.Registry.Client.Endpoints")));
 }
 
 /// Whether other machines may be able to reach one of the endpoints.
-bool is_exposed(const std::vector<endpoint_text>& endpoints) {
+bool is_exposed(const std::vector<config::endpoint_text>& endpoints) {
   return std::any_of(endpoints.begin(), endpoints.end(),
-                     [](const endpoint_text& endpoint) { return !endpoint.is_loopback(); });
+                     [](const config::endpoint_text& endpoint) { return !endpoint.is_loopback(); });
 }
 
-bool is_exposed_without_tls(const std::vector<endpoint_text>& endpoints) {
-  return std::any_of(endpoints.begin(), endpoints.end(),
-                     [](const endpoint_text& endpoint) { return !endpoint.is_loopback() && !endpoint.is_encrypted(); });
+bool is_exposed_without_tls(const std::vector<config::endpoint_text>& endpoints) {
+  return std::any_of(endpoints.begin(), endpoints.end(), [](const config::endpoint_text& endpoint) {
+    return !endpoint.is_loopback() && !endpoint.is_encrypted();
+  });
 }
 
 /// Fails if two endpoints use the same port, because only one could be opened. Allows it if their hosts differ.
-result<void> check_ports(const property_map& properties, const endpoint_settings& endpoints) {
+result<void> check_ports(const config::property_map& properties, const endpoint_settings& endpoints) {
   struct used_port {
     std::string_view adapter;
-    endpoint_text endpoint;
+    config::endpoint_text endpoint;
   };
   std::vector<used_port> used_ports;
   for (const auto& [name, text] : {std::pair<std::string_view, const std::string&>{"Client", endpoints.client},
@@ -201,7 +203,7 @@ result<void> check_ports(const property_map& properties, const endpoint_settings
 }
 
 bool accepts_any_user(const std::string& verifier) {
-  const auto proxy = parse_proxy(verifier);
+  const auto proxy = config::parse_proxy(verifier);
   return proxy && (proxy->name == "NullPermissionsVerifier" || proxy->name == "NullSSLPermissionsVerifier");
 }
 
@@ -215,7 +217,7 @@ result<void> resolve_instance_name(registry_settings& settings) {
   return check_instance_name(settings.instance_name, settings.locator, "slave");
 }
 
-result<void> check_settings(const property_map& properties, const registry_settings& settings) {
+result<void> check_settings(const config::property_map& properties, const registry_settings& settings) {
   for (const auto& [name, value] : {
            std::pair<std::string_view, std::string_view>{"IceGrid.Registry.Client.Endpoints",
                                                          settings.endpoints.client},
@@ -238,7 +240,7 @@ result<void> check_settings(const property_map& properties, const registry_setti
   return check_discovery(settings.discovery);
 }
 
-void warn_of_suspicious_settings(const property_map& properties, const registry_settings& settings,
+void warn_of_suspicious_settings(const config::property_map& properties, const registry_settings& settings,
                                  std::vector<std::string>& warnings) {
   std::string lowercase_name = settings.replica_name;
   std::transform(lowercase_name.begin(), lowercase_name.end(), lowercase_name.begin(),
@@ -249,8 +251,8 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
         "IceGrid.Registry.ReplicaName={} makes this replica a slave: only the one named exactly Master is the master",
         settings.replica_name));
   }
-  if (const auto admin_endpoints = value_of(properties, "Ice.Admin.Endpoints");
-      !admin_endpoints.empty() && value_of(properties, "Ice.Admin.InstanceName").empty()) {
+  if (const auto admin_endpoints = config::value_of(properties, "Ice.Admin.Endpoints");
+      !admin_endpoints.empty() && config::value_of(properties, "Ice.Admin.InstanceName").empty()) {
     warnings.push_back(fmt::format("Ice.Admin.Endpoints={} has no effect, because Ice.Admin.InstanceName is not set",
                                    admin_endpoints));
   }
@@ -263,7 +265,7 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
   // Warn of a null verifier with the wrong instance name, such as `Other/NullPermissionsVerifier` in instance `Grid`.
   for (const auto* permissions : {&settings.client_permissions, &settings.admin_permissions}) {
     for (const auto& verifier : {permissions->verifier, permissions->ssl_verifier}) {
-      const auto proxy = parse_proxy(verifier);
+      const auto proxy = config::parse_proxy(verifier);
       if (!accepts_any_user(verifier) || proxy->category == settings.instance_name || !proxy->endpoints.empty()) {
         continue;
       }
@@ -284,7 +286,7 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
   warn_if_log_is_lost(settings.start, settings.log, warnings);
 }
 
-void warn_of_insecure_settings(const property_map& properties, const registry_settings& settings,
+void warn_of_insecure_settings(const config::property_map& properties, const registry_settings& settings,
                                std::vector<std::string>& warnings) {
   const auto client = resolved_endpoints(properties, settings.endpoints.client);
   const auto server = resolved_endpoints(properties, settings.endpoints.server);
@@ -306,7 +308,8 @@ void warn_of_insecure_settings(const property_map& properties, const registry_se
                     "registrations; use ssl, or -h with an address that only replicas and nodes can reach",
                     settings.endpoints.internal));
   }
-  if (is_exposed(internal) && !is_exposed_without_tls(internal) && value_of(properties, "IceSSL.VerifyPeer") == "0") {
+  if (is_exposed(internal) && !is_exposed_without_tls(internal) &&
+      config::value_of(properties, "IceSSL.VerifyPeer") == "0") {
     warnings.push_back(fmt::format(
         "IceSSL.VerifyPeer=0: certificates are not checked, so any process that can reach "
         "IceGrid.Registry.Internal.Endpoints={} can run programs on every node and replace all registrations",
@@ -324,14 +327,14 @@ void warn_of_insecure_settings(const property_map& properties, const registry_se
         "this registry under any user name; use ssl, or -h with an address that only routers can reach",
         settings.endpoints.admin_session_manager));
   }
-  if (settings.http && !endpoint_text{"tcp", settings.http->host, {}}.is_loopback()) {
+  if (settings.http && !config::endpoint_text{"tcp", settings.http->host, {}}.is_loopback()) {
     warnings.push_back(fmt::format(
         "Muster.Registry.Http.Endpoint={}:{}: any user who can reach this endpoint can read metrics and health",
         settings.http->host, settings.http->port));
   }
   if (settings.require_replica_certificate_name &&
       std::any_of(internal.begin(), internal.end(),
-                  [](const endpoint_text& endpoint) { return !endpoint.is_encrypted(); })) {
+                  [](const config::endpoint_text& endpoint) { return !endpoint.is_encrypted(); })) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.Internal.Endpoints={}: replicas that use an endpoint without TLS are refused, because "
         "IceGrid.Registry.RequireReplicaCertCN is set",
@@ -339,4 +342,4 @@ void warn_of_insecure_settings(const property_map& properties, const registry_se
   }
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -2,15 +2,15 @@
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 std::string refusal_without_locator(const std::string& property, const std::string& value) {
-  const property_map properties{{"IceGrid.Registry.Client.Endpoints", "tcp -h localhost -p 4061"},
-                                {"IceGrid.Registry.Server.Endpoints", "tcp -h localhost"},
-                                {"IceGrid.Registry.Internal.Endpoints", "tcp -h localhost"},
-                                {"IceGrid.Registry.LMDB.Path", "/data"},
-                                {property, value}};
+  const config::property_map properties{{"IceGrid.Registry.Client.Endpoints", "tcp -h localhost -p 4061"},
+                                        {"IceGrid.Registry.Server.Endpoints", "tcp -h localhost"},
+                                        {"IceGrid.Registry.Internal.Endpoints", "tcp -h localhost"},
+                                        {"IceGrid.Registry.LMDB.Path", "/data"},
+                                        {property, value}};
   const auto parsed = read_registry_settings(properties);
   return parsed ? "not refused" : parsed.error().message;
 }
@@ -23,4 +23,4 @@ TEST(a_missing_locator, is_not_blamed_on_the_name_if_the_first_role_makes_the_re
 }
 
 }  // namespace
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -7,12 +7,12 @@
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 namespace {
 
 constexpr std::string_view plugin_prefix = "Ice.Plugin.";
 
-void remove_from_load_order(property_map& properties, std::string_view plugin) {
+void remove_from_load_order(config::property_map& properties, std::string_view plugin) {
   const auto order = properties.find("Ice.PluginLoadOrder");
   if (order == properties.end()) return;
   std::string names = fmt::format(" {} ", order->second);
@@ -23,7 +23,7 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
 }
 
 /// Removes each Ice.Plugin.* property that loads Glacier2CryptPermissionsVerifier. Returns whether there was one.
-bool remove_crypt_plugin(property_map& properties) {
+bool remove_crypt_plugin(config::property_map& properties) {
   std::vector<std::string> plugin_properties;
   for (const auto& [name, value] : properties) {
     if (name.starts_with(plugin_prefix) && value.contains(":createCryptPermissionsVerifier")) {
@@ -48,13 +48,13 @@ bool is_property_of_ice_38(std::string_view name) {
   return name.size() <= length_max && std::regex_match(name.begin(), name.end(), names);
 }
 
-void remove_plugin(property_map& properties, const std::string& property) {
+void remove_plugin(config::property_map& properties, const std::string& property) {
   const std::string plugin = property.substr(plugin_prefix.size());
   properties.erase(property);
   remove_from_load_order(properties, plugin.substr(0, plugin.rfind(".cpp")));
 }
 
-void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings) {
+void replace_crypt_plugin(config::property_map& properties, std::vector<std::string>& warnings) {
   // `kind` is "" for client sessions and "Admin" for administrative sessions.
   const auto verifier_property = [](const char* kind) {
     return fmt::format("IceGrid.Registry.{}PermissionsVerifier", kind);
@@ -84,8 +84,8 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
   }
 }
 
-std::optional<std::string> name_suggested_by_locator(const property_map& properties) {
-  const std::string replica = value_of(properties, "IceGrid.Registry.ReplicaName");
+std::optional<std::string> name_suggested_by_locator(const config::property_map& properties) {
+  const std::string replica = config::value_of(properties, "IceGrid.Registry.ReplicaName");
   const locator_settings locator = read_locator(properties);
   // Suggest no name for a slave, or if an instance name is configured (`discovery_instance` holds it).
   if ((!replica.empty() && replica != master_replica_name) || !locator.discovery_instance.empty()) return std::nullopt;
@@ -94,10 +94,10 @@ std::optional<std::string> name_suggested_by_locator(const property_map& propert
   return name;
 }
 
-void set_instance_name(property_map& properties, const std::string& name) {
+void set_instance_name(config::property_map& properties, const std::string& name) {
   properties["IceGrid.InstanceName"] = name;
   for (const std::string_view property : registry_proxies()) {
-    const auto proxy = parse_proxy(value_of(properties, property));
+    const auto proxy = config::parse_proxy(config::value_of(properties, property));
     if (!proxy || proxy->category != default_instance_name || !proxy->endpoints.empty() || !proxy->adapter_id.empty()) {
       continue;
     }
@@ -107,4 +107,4 @@ void set_instance_name(property_map& properties, const std::string& name) {
   }
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

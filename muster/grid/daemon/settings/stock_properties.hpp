@@ -9,7 +9,7 @@
 
 // These functions adapt a configuration that was written for IceGrid's own ("stock") registry, icegridregistry.
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 inline constexpr std::string_view default_instance_name = "IceGrid";
 
@@ -17,20 +17,20 @@ inline constexpr std::string_view default_instance_name = "IceGrid";
 [[nodiscard]] bool is_property_of_ice_38(std::string_view name);
 
 /// Removes a property `Ice.Plugin.*`, and the plug-in from Ice.PluginLoadOrder.
-void remove_plugin(property_map& properties, const std::string& property);
+void remove_plugin(config::property_map& properties, const std::string& property);
 
 /// Removes the plug-in Glacier2CryptPermissionsVerifier from the properties. Moves the paths of its password files to
 /// IceGrid.Registry.CryptPasswords and AdminCryptPasswords, so that the registry checks the passwords itself.
-void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);
+void replace_crypt_plugin(config::property_map& properties, std::vector<std::string>& warnings);
 
 /// Returns the instance name that Ice.Default.Locator suggests: `Grid` for `Grid/Locator:tcp …`. The caller chooses
 /// between that name and `default_instance_name`, mainly by the instance name that the database records. Returns
 /// nullopt if there is no such choice: the replica is a slave, the properties set an instance name, or the two names
 /// are equal.
-[[nodiscard]] std::optional<std::string> name_suggested_by_locator(const property_map& properties);
+[[nodiscard]] std::optional<std::string> name_suggested_by_locator(const config::property_map& properties);
 
 /// Sets the instance name. Also changes each verifier proxy `IceGrid/Null…Verifier` to `<name>/Null…Verifier`, so that
 /// it still refers to the built-in verifier.
-void set_instance_name(property_map& properties, const std::string& name);
+void set_instance_name(config::property_map& properties, const std::string& name);
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -7,7 +7,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/config/number_text.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 std::string_view value_reader::raw(std::string_view name) const {
   const auto found = properties_.find(name);
@@ -26,7 +26,7 @@ std::string value_reader::text(std::string_view name) {
   return std::string{value};
 }
 
-std::int64_t value_reader::number(std::string_view name) { return parse_integer(text(name)).value_or(0); }
+std::int64_t value_reader::number(std::string_view name) { return config::parse_integer(text(name)).value_or(0); }
 
 result<void> value_reader::outcome() const { return outcome_; }
 
@@ -37,4 +37,4 @@ std::vector<std::string> value_reader::list(std::string_view name) {
   return {std::istream_iterator<std::string>{words}, {}};
 }
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

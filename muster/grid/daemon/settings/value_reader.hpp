@@ -10,14 +10,14 @@
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/settings/property_table.hpp"
 
-namespace muster::config {
+namespace muster::grid::daemon {
 
 /// Reads properties by name, with the defaults and limits from property_table.hpp. For an invalid value the reader
 /// returns the default. It remembers the first such error, so a caller can read all values and check `outcome` once at
 /// the end. Only `raw` and `is_set` accept a name that is not in the table.
 class value_reader {
  public:
-  explicit value_reader(const property_map& properties) : properties_{properties} {}
+  explicit value_reader(const config::property_map& properties) : properties_{properties} {}
 
   /// Splits the property's value at commas and spaces.
   [[nodiscard]] std::vector<std::string> list(std::string_view name);
@@ -40,8 +40,8 @@ class value_reader {
   [[nodiscard]] result<void> outcome() const;
 
  private:
-  const property_map& properties_;
+  const config::property_map& properties_;
   result<void> outcome_;
 };
 
-}  // namespace muster::config
+}  // namespace muster::grid::daemon

@@ -9,17 +9,17 @@
 #include "muster/grid/catalog/descriptor/expand_server.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 namespace {
 
-using descriptor::descriptor_scope;
+using catalog::descriptor::descriptor_scope;
 
 /// Compares two entries by content. The generated `==` compares instances of Slice classes by address, not by content.
 /// So entries that contain such instances are compared by their encoded bytes.
 template <typename Entry>
 bool is_same_entry(const Entry& left, const Entry& right) {
-  if constexpr (requires { descriptor::encode(left); }) {
-    return descriptor::encode(left) == descriptor::encode(right);
+  if constexpr (requires { catalog::descriptor::encode(left); }) {
+    return catalog::descriptor::encode(left) == catalog::descriptor::encode(right);
   } else {
     return left == right;
   }
@@ -47,7 +47,7 @@ void compare_entries(const Dictionary& before, const Dictionary& after, Updated&
 template <typename Server>
 std::map<std::string, Server> by_server_id(const descriptor_scope& node, const std::vector<Server>& servers) {
   std::map<std::string, Server> by_id;
-  for (const auto& server : servers) by_id.emplace(descriptor::server_id(node, server), server);
+  for (const auto& server : servers) by_id.emplace(catalog::descriptor::server_id(node, server), server);
   return by_id;
 }
 
@@ -102,8 +102,8 @@ IceGrid::ApplicationUpdateDescriptor update_between(const IceGrid::ApplicationDe
                   update.removeServiceTemplates);
   compare_entries(groups_of(before), groups_of(after), update.replicaGroups, update.removeReplicaGroups);
 
-  descriptor::expansion_state old_expansion;
-  descriptor::expansion_state new_expansion;
+  catalog::descriptor::expansion_state old_expansion;
+  catalog::descriptor::expansion_state new_expansion;
   const descriptor_scope old_scope{before, old_expansion};
   const descriptor_scope new_scope{after, new_expansion};
   for (const auto& node : before.nodes) {
@@ -113,4 +113,4 @@ IceGrid::ApplicationUpdateDescriptor update_between(const IceGrid::ApplicationDe
   return update;
 }
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

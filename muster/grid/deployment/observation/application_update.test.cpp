@@ -8,15 +8,15 @@
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/catalog/descriptor/update.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 namespace {
 
-namespace sample = descriptor::sample;
+namespace sample = catalog::descriptor::sample;
 
 bytes encode_sorted(IceGrid::ApplicationDescriptor application) {
   std::ranges::sort(application.replicaGroups, {}, &IceGrid::ReplicaGroupDescriptor::id);
   for (auto& node : application.nodes) std::ranges::sort(node.second.servers, {}, &IceGrid::ServerDescriptor::id);
-  return descriptor::encode(application);
+  return catalog::descriptor::encode(application);
 }
 
 std::vector<IceGrid::ApplicationDescriptor> versions_of_an_application() {
@@ -45,7 +45,8 @@ TEST(update_between, turns_any_version_into_any_other) {
   const auto versions = versions_of_an_application();
   for (std::size_t from = 0; from < versions.size(); ++from) {
     for (std::size_t to = 0; to < versions.size(); ++to) {
-      const auto updated = descriptor::apply_update(versions[from], update_between(versions[from], versions[to]));
+      const auto updated =
+          catalog::descriptor::apply_update(versions[from], update_between(versions[from], versions[to]));
       ASSERT_TRUE(updated) << updated.error().message;
       EXPECT_EQ(encode_sorted(*updated), encode_sorted(versions[to])) << from << " to " << to;
     }
@@ -55,9 +56,10 @@ TEST(update_between, turns_any_version_into_any_other) {
 TEST(update_between, leaves_out_what_is_equal_in_both_versions) {
   IceGrid::ApplicationUpdateDescriptor empty;
   empty.name = "app";
-  EXPECT_EQ(descriptor::encode(update_between(sample::rich_application("app"), sample::rich_application("app"))),
-            descriptor::encode(empty));
+  EXPECT_EQ(
+      catalog::descriptor::encode(update_between(sample::rich_application("app"), sample::rich_application("app"))),
+      catalog::descriptor::encode(empty));
 }
 
 }  // namespace
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

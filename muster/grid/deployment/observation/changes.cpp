@@ -10,12 +10,12 @@
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 namespace {
 
-using node_protocol::active_adapter;
-using node_protocol::server_state;
-using node_protocol::server_status;
+using node::protocol::active_adapter;
+using node::protocol::server_state;
+using node::protocol::server_status;
 
 void append(notification_list& list, notification item) {
   list.push_back(std::make_shared<const notification>(std::move(item)));
@@ -30,7 +30,7 @@ bool is_equal(const catalog::object& left, const catalog::object& right) {
 }
 
 bool is_equal(const IceGrid::ApplicationInfo& left, const IceGrid::ApplicationInfo& right) {
-  return left.revision == right.revision && descriptor::encode(left) == descriptor::encode(right);
+  return left.revision == right.revision && catalog::descriptor::encode(left) == catalog::descriptor::encode(right);
 }
 
 template <typename Record>
@@ -44,7 +44,7 @@ const catalog::object* null_if_deployed(const catalog::object* object) {
 
 /// Finds the status of a server on a node. Also searches `leaving_servers`, because a moved or removed server stays on
 /// its former node until its process has exited.
-const server_status* find_status(const deployment::grid_state& nodes, std::string_view node, std::string_view id) {
+const server_status* find_status(const grid_state& nodes, std::string_view node, std::string_view id) {
   for (const auto* server : {nodes.servers.find(id), nodes.leaving_servers.find(id)}) {
     if (server != nullptr && server->node == node && !is_gone(server->status)) return &server->status;
   }
@@ -74,8 +74,7 @@ void append_server_changes(notification_list& list, const std::string& node, con
 }
 
 /// Returns (node name, server id) for each server whose status may differ between `before` and `after`.
-std::set<std::pair<std::string, std::string>> touched_servers(const deployment::grid_state& before,
-                                                              const deployment::grid_state& after) {
+std::set<std::pair<std::string, std::string>> touched_servers(const grid_state& before, const grid_state& after) {
   std::set<std::pair<std::string, std::string>> touched;
   const auto touch = [&](const auto* old_server, const auto* new_server) {
     if (old_server != nullptr) touched.emplace(old_server->node, old_server->id());
@@ -137,7 +136,7 @@ notification_list changes_of(const catalog::application_map& before, const catal
   return list;
 }
 
-notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after) {
+notification_list changes_of(const grid_state& before, const grid_state& after) {
   // `address` is the network address from which the node has connected. It changes with each reconnection, so a node
   // that has reconnected is reported as down and then up again.
   const auto stays_connected = [&](std::string_view node) {
@@ -169,4 +168,4 @@ notification_list changes_of(const deployment::grid_state& before, const deploym
   return list;
 }
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

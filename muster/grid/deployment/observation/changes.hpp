@@ -6,7 +6,7 @@
 
 /// `changes_of` returns the notifications that tell an observer how `after` differs from `before`. Records are compared
 /// by content. So when a slave installs a snapshot, which recreates all records, only real changes are reported.
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 
 [[nodiscard]] notification_list changes_of(const replica_hosts& before, const replica_hosts& after);
 [[nodiscard]] notification_list changes_of(const catalog::adapter_map& before, const catalog::adapter_map& after);
@@ -20,6 +20,6 @@ namespace muster::observation {
                                            const catalog::application_map& after, std::int32_t& serial);
 
 /// Reports changes of nodes and servers. When a node connects or disconnects, its servers are not reported separately.
-[[nodiscard]] notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after);
+[[nodiscard]] notification_list changes_of(const grid_state& before, const grid_state& after);
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

@@ -4,7 +4,7 @@
 
 #include "muster/grid/deployment/observation/changes.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 
 subscription_id feed::subscribe(topic subject) {
   const subscription_id id{++last_id_};
@@ -37,7 +37,7 @@ void feed::handle_catalog(const catalog::state& contents) {
   if (is_observed(topic::objects)) enqueue(topic::objects, changes_of(before.objects(), contents.objects()));
 }
 
-void feed::handle_nodes(const deployment::grid_state& nodes) {
+void feed::handle_nodes(const grid_state& nodes) {
   if (is_observed(topic::nodes)) enqueue(topic::nodes, changes_of(current_.nodes, nodes));
   current_.nodes = nodes;
 }
@@ -81,4 +81,4 @@ ready feed::poll_ready() {
   return effects;
 }
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

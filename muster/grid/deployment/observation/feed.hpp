@@ -11,7 +11,7 @@
 #include "muster/grid/deployment/observation/notification.hpp"
 #include "muster/grid/locator/well_known.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 
 /// Identifies a subscription. An id is never reused.
 using subscription_id = strong<struct observer_subscription_tag, std::uint64_t>;
@@ -51,7 +51,7 @@ class feed {
   // The next three functions compare the new state with the previous one, and queue the differences. They skip topics
   // without observers, except for applications, because `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
-  void handle_nodes(const deployment::grid_state& nodes);
+  void handle_nodes(const grid_state& nodes);
   /// `own_objects` are the registry's own well-known objects, such as its locator. They depend on the active replicas.
   void handle_replicas(replica_hosts replicas, const locator::well_known& own_objects);
 
@@ -82,4 +82,4 @@ class feed {
   std::uint64_t last_id_{0};
 };
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

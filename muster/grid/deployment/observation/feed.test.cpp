@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 namespace {
 
 class observer_feed : public ::testing::Test {
@@ -16,7 +16,9 @@ class observer_feed : public ::testing::Test {
   }
   static catalog::change new_application(const std::string& name, const std::string& uuid = "1") {
     return catalog::add_application{
-        uuid, {}, std::make_shared<const IceGrid::ApplicationDescriptor>(descriptor::sample::application(name))};
+        uuid,
+        {},
+        std::make_shared<const IceGrid::ApplicationDescriptor>(catalog::descriptor::sample::application(name))};
   }
 
   /// Applies all changes, and then passes the new catalog to the feed in one call.
@@ -97,4 +99,4 @@ TEST_F(observer_feed, reports_only_real_differences_after_a_snapshot) {
 }
 
 }  // namespace
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/persistent_map.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 namespace detail {
 
 template <typename Record, typename Visitor>
@@ -65,4 +65,4 @@ void for_each_changed(const Map& before, const Map& after, const Visit& visit) {
   });
 }
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

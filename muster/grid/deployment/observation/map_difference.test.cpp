@@ -7,7 +7,7 @@
 
 #include "muster/base/prng.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 namespace {
 
 struct numbered_record final : catalog::counted<numbered_record> {
@@ -61,4 +61,4 @@ TEST(map_difference, skips_the_shared_records) {
 }
 
 }  // namespace
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

@@ -13,7 +13,7 @@
 #include "muster/grid/catalog/state.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 
-namespace muster::observation {
+namespace muster::grid::deployment::observation {
 
 /// What an observer can subscribe to, in the order of the parameters of `AdminSession::setObservers`.
 enum class topic : std::uint8_t { registries, nodes, applications, adapters, objects };
@@ -34,7 +34,7 @@ struct snapshot {
   replica_hosts replicas{};
   catalog::object_map own_objects{};  ///< the registry's own well-known objects, which are not in the catalog
   catalog::state contents{};
-  deployment::grid_state nodes{};
+  grid_state nodes{};
   /// Counts the changes of applications that this process has seen. IceGridGUI expects this number to grow by exactly
   /// one with each change.
   std::int32_t application_serial{0};
@@ -57,7 +57,7 @@ struct replica_down {
 
 struct node_up {
   std::string name;
-  deployment::grid_state nodes;  ///< the state of all nodes, including this node and its servers
+  grid_state nodes;  ///< the state of all nodes, including this node and its servers
 };
 
 struct node_down {
@@ -66,16 +66,16 @@ struct node_down {
 
 /// What observers see of a server. Until an observer is notified about a server, it assumes the default values.
 struct server_summary {
-  node_protocol::server_state state{node_protocol::server_state::inactive};
+  node::protocol::server_state state{node::protocol::server_state::inactive};
   std::int32_t pid{0};
   bool is_enabled{true};
 
   friend bool operator==(const server_summary&, const server_summary&) = default;
 };
 
-[[nodiscard]] inline server_summary summary_of(const node_protocol::server_status& status) noexcept {
+[[nodiscard]] inline server_summary summary_of(const node::protocol::server_status& status) noexcept {
   // As in Ice 3.7, observers see an activating server as inactive until it has a process.
-  if (status.state == node_protocol::server_state::activating && status.pid == 0) {
+  if (status.state == node::protocol::server_state::activating && status.pid == 0) {
     return {.is_enabled = status.is_enabled};
   }
   return {status.state, status.pid, status.is_enabled};
@@ -83,8 +83,8 @@ struct server_summary {
 
 /// Whether observers see a removed server as destroyed. They do as soon as the server has no process, even if the node
 /// is still deleting the server's files.
-[[nodiscard]] inline bool is_gone(const node_protocol::server_status& status) noexcept {
-  return status.state == node_protocol::server_state::destroying && status.pid == 0;
+[[nodiscard]] inline bool is_gone(const node::protocol::server_status& status) noexcept {
+  return status.state == node::protocol::server_state::destroying && status.pid == 0;
 }
 
 struct server_changed {
@@ -95,7 +95,7 @@ struct server_changed {
 
 struct server_adapter_changed {
   std::string node;
-  node_protocol::active_adapter adapter;  ///< the proxy is null if the adapter has become inactive
+  node::protocol::active_adapter adapter;  ///< the proxy is null if the adapter has become inactive
 };
 
 /// Reports a changed record. `before` is null for an addition, and `after` is null for a removal.
@@ -123,4 +123,4 @@ using notification = std::variant<initial_state, replica_up, replica_down, node_
 /// A sequence of notifications. They are shared pointers, because all observers of a topic get the same ones.
 using notification_list = std::vector<std::shared_ptr<const notification>>;
 
-}  // namespace muster::observation
+}  // namespace muster::grid::deployment::observation

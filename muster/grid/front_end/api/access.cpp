@@ -6,7 +6,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/base/base64.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 bool has_only(std::string_view text, std::string_view characters) {
@@ -85,4 +85,4 @@ result<void> check_origin(const browser_headers& headers, bool uses_tls) {
   return fail(errc::permission_denied, "a web page from another origin may not use this interface");
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -11,7 +11,7 @@
 #include "muster/base/result.hpp"
 
 /// Rights, tokens, and the headers that decide whether an HTTP request is admitted (docs/reference/access.md).
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 /// A caller's access level. Each level includes the ones before it.
 enum class right : std::uint8_t { none, read, register_services, admin };
@@ -66,4 +66,4 @@ struct host_rules {
 /// could own. IP addresses, names without a dot, and names in Muster's DNS domain are safe.
 [[nodiscard]] result<void> check_host(std::string_view header, const host_rules& rules);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

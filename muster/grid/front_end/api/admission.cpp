@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 verdict refusal(const error& cause, unsigned status = 0) { return {std::unexpected{to_response(cause, status)}}; }
@@ -64,4 +64,4 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
                                             to_string(needed), owner.name, to_string(owner.right))});
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -11,7 +11,7 @@
 
 /// The admission policy for HTTP requests at replicas and agents (docs/reference/access.md). A front end calls `screen`
 /// when the header has arrived, and `judge` once it knows which right the request needs. Both are thread-safe.
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 enum class front_end_kind : std::uint8_t {
   /// A replica accepts a login or a token. If credentials are given, they must be valid.
@@ -27,7 +27,7 @@ struct admission_rules {
   host_rules hosts{};
   /// At an agent, the right of a local sender without credentials.
   right local{right::register_services};
-  std::vector<config::host_and_port> listeners{};  ///< the addresses at which an agent serves HTTP and HTTPS
+  std::vector<daemon::host_and_port> listeners{};  ///< the addresses at which an agent serves HTTP and HTTPS
   /// Whether a server agent requires tokens. No agent then gives a right to a sender without one. Thread-safe.
   std::function<bool()> grid_requires_token{[] { return false; }};
 };
@@ -55,4 +55,4 @@ using token_finder = std::function<result<std::optional<principal>>(std::string_
 [[nodiscard]] verdict judge(const admission_rules& rules, const credentials& sender, right needed,
                             const token_finder& find_token);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -4,11 +4,11 @@
 
 #include "muster/grid/catalog/descriptor/xml/reader.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 /// Reads the application in a request's body: one XML file, or a JSON object with `files` (path to text), `main`,
 /// `targets` and `variables`. An `<include>` finds only those files. Fails with `invalid_argument`.
-[[nodiscard]] result<descriptor::xml::loaded_application> read_application_body(std::string_view body,
-                                                                                descriptor::xml::options options = {});
+[[nodiscard]] result<catalog::descriptor::xml::loaded_application> read_application_body(
+    std::string_view body, catalog::descriptor::xml::options options = {});
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

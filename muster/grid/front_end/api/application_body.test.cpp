@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 std::string name_in_body(std::string_view body) {
@@ -40,10 +40,25 @@ TEST(application_body, with_millions_of_json_values_is_rejected_before_it_is_par
   EXPECT_EQ(name_in_body(R"({"files": {"a": ")" + file + R"("}})"), "a");
 }
 
+TEST(application_body, cannot_multiply_its_size_with_long_names_or_many_targets) {
+  const std::string name(4097, 'x');
+  for (const auto& member : {R"("main": ")" + name + '"', R"("targets": [")" + name + R"("])",
+                             R"("files": {")" + name + R"(": ""})", R"("variables": {")" + name + R"(": ""})"}) {
+    EXPECT_THAT(name_in_body('{' + member + '}'), testing::EndsWith("with names of at most 4096 bytes"));
+  }
+  EXPECT_THAT(name_in_body("<icegrid><include file='" + name + "'/></icegrid>"),
+              testing::EndsWith("a path exceeds 4096 bytes"));
+  std::string targets = R"({"files": {"a": "<icegrid><application name='a'/></icegrid>"}, "targets": ["t")";
+  for (int i = 1; i < 1000; ++i) targets += R"(, "t")";
+  EXPECT_EQ(name_in_body(targets + "]}"), "a: the target 't' matches no <target> element");
+  EXPECT_EQ(name_in_body(targets + R"(], "variables": {"v": ""}})"),
+            "the request has more than 1000 targets and variables");
+}
+
 TEST(application_body, with_a_json_syntax_error_gets_its_position) {
   EXPECT_THAT(name_in_body("{?"), testing::EndsWith("at line 1, column 2"));
   EXPECT_THAT(name_in_body("\n{\"main\":\n  ?}"), testing::EndsWith("at line 3, column 3"));
 }
 
 }  // namespace
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

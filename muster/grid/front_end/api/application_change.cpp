@@ -7,7 +7,7 @@
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/registry/state/admin_result.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 /// Calls `visit` for each server that the application defines, in a template or directly.
@@ -26,9 +26,9 @@ void for_each_server_descriptor(const IceGrid::ApplicationDescriptor& applicatio
 }  // namespace
 
 result<void> check_unknown_targets(const std::vector<std::string>& targets, const catalog::application* before,
-                                   const descriptor::contents& after) {
+                                   const catalog::descriptor::contents& after) {
   if (targets.empty() || before == nullptr) return {};
-  const auto lost = descriptor::deleted_data(*before->owned, after);
+  const auto lost = catalog::descriptor::deleted_data(*before->owned, after);
   if (lost.empty()) return {};
   return fail(errc::invalid_argument,
               "the target '{}' is unknown, and this change would delete the data of {}; correct or omit the target",
@@ -36,10 +36,10 @@ result<void> check_unknown_targets(const std::vector<std::string>& targets, cons
 }
 
 std::vector<std::string> lost_data(const catalog::application* before, const IceGrid::ApplicationDescriptor& after,
-                                   const descriptor::contents& expanded) {
+                                   const catalog::descriptor::contents& expanded) {
   if (before == nullptr) return {};
-  if (descriptor::has_copies(before->info->descriptor) && descriptor::has_copies(after)) return {};
-  return descriptor::deleted_data(*before->owned, expanded);
+  if (catalog::descriptor::has_copies(before->info->descriptor) && catalog::descriptor::has_copies(after)) return {};
+  return catalog::descriptor::deleted_data(*before->owned, expanded);
 }
 
 result<void> check_no_data_lost(const std::vector<std::string>& lost, std::string_view option) {
@@ -48,7 +48,7 @@ result<void> check_no_data_lost(const std::vector<std::string>& lost, std::strin
               registry::join_truncated(lost, ", "), option);
 }
 
-void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, descriptor::contents& expanded,
+void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, catalog::descriptor::contents& expanded,
                               const catalog::state& stored) {
   const auto* before = stored.find_application(from_file.name);
   if (before == nullptr || !from_file.distrib.icepatch.empty()) return;
@@ -60,16 +60,17 @@ void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, d
   });
   if (has_flag || !has_server) return;
   for_each_server_descriptor(from_file, [](auto& server) { server.applicationDistrib = false; });
-  expanded = descriptor::expand_application(from_file);
+  expanded = catalog::descriptor::expand_application(from_file);
 }
 
 const char* outcome_of(const catalog::application* before, const IceGrid::ApplicationDescriptor* after) {
   if (after == nullptr) return "removed";
   if (before == nullptr) return "added";
-  return descriptor::encode(before->info->descriptor) == descriptor::encode(*after) ? "unchanged" : "updated";
+  return catalog::descriptor::encode(before->info->descriptor) == catalog::descriptor::encode(*after) ? "unchanged"
+                                                                                                      : "updated";
 }
 
-boost::json::object servers_json(const descriptor::difference& servers) {
+boost::json::object servers_json(const catalog::descriptor::difference& servers) {
   return {{"added", texts_json(servers.added)},
           {"removed", texts_json(servers.removed)},
           {"changed", texts_json(servers.changed)},
@@ -79,8 +80,9 @@ boost::json::object servers_json(const descriptor::difference& servers) {
 
 boost::json::array changed_values(const catalog::application* before, const IceGrid::ApplicationDescriptor* after) {
   const boost::json::object empty = application_json({}, {});
-  return changes_between(before != nullptr ? application_json(before->info->descriptor, *before->owned) : empty,
-                         after != nullptr ? application_json(*after, descriptor::expand_application(*after)) : empty);
+  return changes_between(
+      before != nullptr ? application_json(before->info->descriptor, *before->owned) : empty,
+      after != nullptr ? application_json(*after, catalog::descriptor::expand_application(*after)) : empty);
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/identity.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 namespace json = boost::json;
@@ -124,16 +124,16 @@ void add_server(json::object& out, const IceGrid::ServerDescriptor& server) {
   }
 }
 
-json::object server_json(const descriptor::server_entry& entry) {
+json::object server_json(const catalog::descriptor::server_entry& entry) {
   // Only the node knows the values of variables such as `${node.os}`. Keep them in the output by replacing each with
   // itself.
-  const auto resolved = descriptor::resolved_descriptor(entry, {.name = entry.node,
-                                                                .os = "${node.os}",
-                                                                .hostname = "${node.hostname}",
-                                                                .release = "${node.release}",
-                                                                .version = "${node.version}",
-                                                                .machine = "${node.machine}",
-                                                                .data_directory = "${node.data}"});
+  const auto resolved = catalog::descriptor::resolved_descriptor(entry, {.name = entry.node,
+                                                                         .os = "${node.os}",
+                                                                         .hostname = "${node.hostname}",
+                                                                         .release = "${node.release}",
+                                                                         .version = "${node.version}",
+                                                                         .machine = "${node.machine}",
+                                                                         .data_directory = "${node.data}"});
   json::object out;
   out["node"] = to_json_text(entry.node);
   add_server(out, resolved ? **resolved : *entry.server);
@@ -153,17 +153,17 @@ json::object template_json(const IceGrid::TemplateDescriptor& definition) {
   return out;
 }
 
-const char* policy_name(descriptor::load_balancing policy) {
+const char* policy_name(catalog::descriptor::load_balancing policy) {
   switch (policy) {
-    case descriptor::load_balancing::round_robin: return "round-robin";
-    case descriptor::load_balancing::ordered: return "ordered";
-    case descriptor::load_balancing::adaptive: return "adaptive";
-    case descriptor::load_balancing::random: break;
+    case catalog::descriptor::load_balancing::round_robin: return "round-robin";
+    case catalog::descriptor::load_balancing::ordered: return "ordered";
+    case catalog::descriptor::load_balancing::adaptive: return "adaptive";
+    case catalog::descriptor::load_balancing::random: break;
   }
   return "random";
 }
 
-json::object group_json(const descriptor::replica_group_entry& group) {
+json::object group_json(const catalog::descriptor::replica_group_entry& group) {
   return {{"description", to_json_text(group.description)},
           {"load_balancing", policy_name(group.policy)},
           {"n_replicas", group.n_replicas},
@@ -227,17 +227,18 @@ json::array texts_json(const std::vector<std::string>& texts) {
   return out;
 }
 
-json::object application_json(const IceGrid::ApplicationDescriptor& application, const descriptor::contents& expanded) {
-  return {
-      {"description", to_json_text(application.description)},
-      {"variables", map_json(application.variables, to_json_text)},
-      {"distrib", distribution_json(application.distrib)},
-      {"property_sets", map_json(application.propertySets, property_set_json)},
-      {"server_templates", map_json(application.serverTemplates, template_json)},
-      {"service_templates", map_json(application.serviceTemplates, template_json)},
-      {"replica_groups", keyed_by_name_json(expanded.replica_groups, &descriptor::replica_group_entry::id, group_json)},
-      {"nodes", map_json(application.nodes, node_json)},
-      {"servers", keyed_by_name_json(expanded.servers, &descriptor::server_entry::id, server_json)}};
+json::object application_json(const IceGrid::ApplicationDescriptor& application,
+                              const catalog::descriptor::contents& expanded) {
+  return {{"description", to_json_text(application.description)},
+          {"variables", map_json(application.variables, to_json_text)},
+          {"distrib", distribution_json(application.distrib)},
+          {"property_sets", map_json(application.propertySets, property_set_json)},
+          {"server_templates", map_json(application.serverTemplates, template_json)},
+          {"service_templates", map_json(application.serviceTemplates, template_json)},
+          {"replica_groups",
+           keyed_by_name_json(expanded.replica_groups, &catalog::descriptor::replica_group_entry::id, group_json)},
+          {"nodes", map_json(application.nodes, node_json)},
+          {"servers", keyed_by_name_json(expanded.servers, &catalog::descriptor::server_entry::id, server_json)}};
 }
 
 json::array changes_between(const json::object& before, const json::object& after) {
@@ -247,4 +248,4 @@ json::array changes_between(const json::object& before, const json::object& afte
   return changes;
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

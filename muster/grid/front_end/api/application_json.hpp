@@ -8,13 +8,13 @@
 
 #include "muster/grid/catalog/descriptor/contents.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 /// Returns the JSON tree that `muster app show` and `describe` print, and that `diff` compares. Servers and replica
 /// groups appear with their templates and variables expanded. Everything else appears as the user wrote it.
 /// Servers, adapters and other named parts are keyed by name, so that `diff` can print paths like `servers / s1 / exe`.
 [[nodiscard]] boost::json::object application_json(const IceGrid::ApplicationDescriptor& application,
-                                                   const descriptor::contents& expanded);
+                                                   const catalog::descriptor::contents& expanded);
 
 [[nodiscard]] boost::json::array texts_json(const std::vector<std::string>& texts);
 
@@ -23,4 +23,4 @@ namespace muster::api {
 /// differs.
 [[nodiscard]] boost::json::array changes_between(const boost::json::object& before, const boost::json::object& after);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -15,12 +15,12 @@
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/registry/deploy/hidden_instances.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 struct valid_application {
   std::shared_ptr<const IceGrid::ApplicationDescriptor> wanted;
-  descriptor::contents expanded;
+  catalog::descriptor::contents expanded;
   std::vector<std::string> warnings;
   const catalog::application* stored;  ///< null if the application is new
   std::vector<std::string> unknown_targets;
@@ -28,7 +28,7 @@ struct valid_application {
 
 /// The environment of a program of `muster run`, or null for any other application.
 std::vector<std::string>* variables_of_program(const IceGrid::ApplicationDescriptor& application) {
-  if (!descriptor::has_copies(application) || application.serverTemplates.size() != 1) return nullptr;
+  if (!catalog::descriptor::has_copies(application) || application.serverTemplates.size() != 1) return nullptr;
   const auto& program = application.serverTemplates.begin()->second.descriptor;
   auto* const server = dynamic_cast<IceGrid::ServerDescriptor*>(program.get());
   return server != nullptr ? &server->envs : nullptr;
@@ -38,10 +38,12 @@ std::vector<std::string>* variables_of_program(const IceGrid::ApplicationDescrip
 void keep_own_user(const IceGrid::ApplicationDescriptor& stored, IceGrid::ApplicationDescriptor& wanted) {
   const auto* before = variables_of_program(stored);
   auto* after = variables_of_program(wanted);
-  if (before == nullptr || after == nullptr || std::ranges::contains(*after, descriptor::own_user_variable)) return;
-  const auto found = std::ranges::find(*before, descriptor::own_user_variable);
+  if (before == nullptr || after == nullptr || std::ranges::contains(*after, catalog::descriptor::own_user_variable)) {
+    return;
+  }
+  const auto found = std::ranges::find(*before, catalog::descriptor::own_user_variable);
   if (found == before->end()) return;
-  const bool follows_port = descriptor::needs_free_port(wanted) && !after->empty();
+  const bool follows_port = catalog::descriptor::needs_free_port(wanted) && !after->empty();
   after->insert(after->begin() + (follows_port ? 1 : 0), *found);
 }
 
@@ -54,9 +56,9 @@ result<valid_application> read_valid_application(const call& asked) {
   if (!loaded) return fail(loaded.error());
   const auto* stored = asked.state->view.state.find_application(loaded->descriptor.name);
   if (stored != nullptr) keep_own_user(stored->info->descriptor, loaded->descriptor);
-  auto expanded = descriptor::expand_application(loaded->descriptor);
+  auto expanded = catalog::descriptor::expand_application(loaded->descriptor);
   if (!expanded.problems.empty()) {
-    const auto parts = descriptor::parts_with_problems(loaded->descriptor);
+    const auto parts = catalog::descriptor::parts_with_problems(loaded->descriptor);
     return fail(errc::invalid_argument, "{}", loaded->sources.with_position_of(parts.at(0), expanded.problems.front()));
   }
   adopt_defaults_of_ice_38(loaded->descriptor, expanded, asked.state->view.state);
@@ -116,13 +118,14 @@ json::object strategy_json(const catalog::update_strategy& strategy) {
 
 json::object summarise_application(const call& asked, const catalog::application& application) {
   const auto& info = *application.info;
-  const auto is_failing = [&](const descriptor::server_entry& server) {
+  const auto is_failing = [&](const catalog::descriptor::server_entry& server) {
     const auto* reported = asked.state->nodes.servers.find(server.id);
-    return reported != nullptr && !problems::examine_server(*reported).empty();
+    return reported != nullptr && !services::problems::examine_server(*reported).empty();
   };
   return {{"name", text(application.id())},
           {"version", catalog::versions_of(application).back().number},
           {"revision", info.revision},
+          {"tag", registry::tag_of(&application)},
           {"updated", to_time_text(info.updateTime)},
           {"updated_by", text(info.updateUser)},
           {"servers", application.owned->servers.size()},
@@ -140,7 +143,7 @@ json::value rollout_target_json(const call& asked, const catalog::application& a
   return json::object{{"id", text(record->id)},
                       {"delay", to_duration_text(record->delay)},
                       {"stable", to_duration_text(record->stable_time)},
-                      {"descriptor", application_json(target, descriptor::expand_application(target))}};
+                      {"descriptor", application_json(target, catalog::descriptor::expand_application(target))}};
 }
 
 }  // namespace
@@ -182,9 +185,9 @@ result<const catalog::application*> application_of(const call& asked) {
 }
 
 json::object summarise_change(const catalog::application* before, const IceGrid::ApplicationDescriptor& after,
-                              const descriptor::contents& expanded) {
-  const descriptor::contents empty;
-  const auto servers = descriptor::difference_of(before != nullptr ? *before->owned : empty, expanded);
+                              const catalog::descriptor::contents& expanded) {
+  const catalog::descriptor::contents empty;
+  const auto servers = catalog::descriptor::difference_of(before != nullptr ? *before->owned : empty, expanded);
   return {{"name", text(after.name)},
           {"outcome", outcome_of(before, &after)},
           {"servers", servers_json(servers)},
@@ -193,7 +196,12 @@ json::object summarise_change(const catalog::application* before, const IceGrid:
 
 json::array applications_of(const call& asked) {
   std::map<std::string_view, const catalog::application*> sorted;
-  for (const auto& application : asked.state->view.state.applications()) sorted[application.id()] = &application;
+  const auto& stored = asked.state->view.state;
+  if (!asked.target.parameters.contains("app")) {
+    for (const auto& application : stored.applications()) sorted[application.id()] = &application;
+  } else if (const auto* application = stored.find_application(asked.parameter("app"))) {
+    sorted[application->id()] = application;
+  }
   json::array out;
   for (const auto& [name, application] : sorted) out.emplace_back(summarise_application(asked, *application));
   return out;
@@ -203,7 +211,7 @@ void list_applications(const call& asked) {
   const auto is_consistent = asked.flag("consistent");
   if (!is_consistent) return asked.refuse(is_consistent.error());
   if (!*is_consistent) return asked.answer(applications_of(asked));
-  asked.replica.service.barrier([asked, list = applications_of(asked)](const result<replication::serial>& confirmed) {
+  asked.replica.runtime.barrier([asked, list = applications_of(asked)](const result<lineage::serial>& confirmed) {
     confirmed ? asked.answer(list) : asked.refuse(confirmed.error());
   });
 }
@@ -213,7 +221,6 @@ void describe_application(const call& asked) {
   if (!found) return asked.refuse(found.error());
   const auto* application = *found;
   auto out = summarise_application(asked, *application);
-  out["tag"] = registry::tag_of(application);
   out["started_first"] = catalog::strategy_of(*application).starts_first;
   out["problems"] = problems_of(asked, "application");
   if (asked.sees_secrets) {
@@ -242,6 +249,7 @@ void diff_application(const call& asked) {
   const auto applied = catalog::apply(trial, change, asked.state->serial.value() + 1, rows);
   if (!applied) return asked.refuse(applied.error());
   auto out = summarise_sync(*valid);
+  out["tag"] = registry::tag_of(valid->stored);
   out["changes"] = changed_values(valid->stored, valid->wanted.get());
   asked.answer(std::move(out));
 }
@@ -260,7 +268,7 @@ void sync_application(const call& asked) {
     outcome ? asked.answer(summary) : asked.refuse(outcome.error().cause);
   };
   // `muster run` decides itself which of its program's stored times apply.
-  if (valid->stored != nullptr && policy->rolling_delay && !descriptor::has_copies(*valid->wanted)) {
+  if (valid->stored != nullptr && policy->rolling_delay && !catalog::descriptor::has_copies(*valid->wanted)) {
     use_omitted_times(asked, catalog::strategy_of(*valid->stored), *policy);
   }
   auto& administration = *asked.replica.administration;
@@ -270,7 +278,9 @@ void sync_application(const call& asked) {
 }
 
 void remove_application(const call& asked) {
-  asked.replica.administration->remove_application(asked.caller, asked.name, asked.then(list_applications));
+  registry::update_policy policy;
+  if (asked.target.parameters.contains("if-tag")) policy.expected_tag = asked.parameter("if-tag");
+  asked.replica.administration->remove_application(asked.caller, asked.name, policy, asked.then(list_applications));
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

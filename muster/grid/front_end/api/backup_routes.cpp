@@ -10,7 +10,7 @@
 #include "muster/grid/node/protocol/envelope.hpp"
 #include "muster/grid/registry/admin/take_backup.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 constexpr std::size_t backup_part_bytes = std::size_t{256} << 10U;
@@ -27,8 +27,8 @@ void keep_backup(const call& asked, const registry::backup& taken) {
       asked.name, open_backup{registry::row_stream{taken.state}, asked.replica.strand.now(), taken.meta.history.last});
   const auto& settings = asked.replica.settings;
   const bytes revocations =
-      taken.revoked.empty() ? bytes{} : envelope::seal(uuid{}, trust::encode_revocations(taken.revoked));
-  const auto state = asked.replica.service.current();
+      taken.revoked.empty() ? bytes{} : node::envelope::seal(uuid{}, trust::encode_revocations(taken.revoked));
+  const auto state = asked.replica.runtime.current();
   const bool is_isolated =
       state->accepts_changes && state->members->size() > 1 && state->replicas->replicas.size() == 1;
   asked.answer(json::object{{"instance", text(settings.instance_name)},
@@ -45,7 +45,7 @@ void keep_backup(const call& asked, const registry::backup& taken) {
 void begin_backup(const call& asked) {
   const auto may_be_stale = asked.flag("stale");
   if (!may_be_stale) return asked.refuse(may_be_stale.error());
-  registry::take_backup(asked.replica.service, *may_be_stale, [asked](const result<registry::backup>& taken) {
+  registry::take_backup(asked.replica.runtime, *may_be_stale, [asked](const result<registry::backup>& taken) {
     const auto posted =
         taken ? asked.replica.strand.try_post([asked, taken] { keep_backup(asked, *taken); }) : fail(taken.error());
     if (!posted) asked.refuse(posted.error());
@@ -71,11 +71,11 @@ void end_backup(const call& asked) {
   const bool is_stale = asked.flag("stale").value_or(false);
   if (!is_stale) asked.replica.on_backup_saved();
   const auto detail = fmt::format("up to change {}{}", ended.mapped().last_change, is_stale ? ", stale" : "");
-  auto& service = asked.replica.service;
+  auto& runtime = asked.replica.runtime;
   const registry::audit_record record{asked.caller, "save_backup", asked.replica.settings.replica_name, detail};
   // Write the audit record on the replica's strand.
-  service.with_replica([&service, record](const auto&) { service.audit().add(record); });
+  runtime.with_replica([&runtime, record](const auto&) { runtime.audit().add(record); });
   asked.answer(json::object{});
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -6,7 +6,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 result<std::vector<catalog::change>> read_batch_body(std::string_view body) {
   std::vector<catalog::change> changes;
@@ -21,4 +21,4 @@ result<std::vector<catalog::change>> read_batch_body(std::string_view body) {
   return changes;
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -3,7 +3,7 @@
 #include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 unsigned status_of(errc code) {
@@ -53,7 +53,7 @@ void call::refuse(const error& cause) const { done(to_response(cause)); }
 
 registry::admin_answer<void> call::then(void (*describe)(const call&)) const {
   return [asked = *this, describe](const registry::admin_result<void>& outcome) mutable {
-    asked.state = asked.replica.service.current();
+    asked.state = asked.replica.runtime.current();
     outcome ? describe(asked) : asked.refuse(outcome.error().cause);
   };
 }
@@ -62,4 +62,4 @@ json::string text(std::string_view value) { return to_json_text(value); }
 
 json::value text_or_null(std::string_view value) { return value.empty() ? json::value{} : json::value(text(value)); }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

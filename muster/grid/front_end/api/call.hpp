@@ -11,7 +11,7 @@
 #include "muster/grid/front_end/api/texts.hpp"
 
 /// The handlers of the routes, and what they share. Internal to this directory.
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 namespace json = boost::json;
 
@@ -59,8 +59,8 @@ struct call {
 /// Returns the unfinished rollouts, whether they are running or interrupted.
 [[nodiscard]] json::array rollouts_of(const call& asked);
 [[nodiscard]] json::array restarts_of(const call& asked);
-[[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
-[[nodiscard]] json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter);
+[[nodiscard]] json::object summarise_server(const call& asked, const catalog::descriptor::server_entry& server);
+[[nodiscard]] json::object summarise_adapter(const call& asked, const catalog::descriptor::adapter_entry& adapter);
 [[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
 [[nodiscard]] json::object summarise_service(const services::service& service);
 [[nodiscard]] json::array members_of(const call& asked);
@@ -99,7 +99,7 @@ void use_omitted_times(const call& asked, const catalog::update_strategy& stored
 /// Lists the servers that the change adds, removes, changes or restarts. `before` is null for a new application.
 [[nodiscard]] json::object summarise_change(const catalog::application* before,
                                             const IceGrid::ApplicationDescriptor& after,
-                                            const descriptor::contents& expanded);
+                                            const catalog::descriptor::contents& expanded);
 // The handlers for rollouts (rollout_routes.cpp).
 void list_rollouts(const call& asked);
 void roll_restart(const call& asked);
@@ -131,6 +131,7 @@ void list_objects(const call& asked);
 // The handlers for services (service_routes.cpp).
 void list_services(const call& asked);
 void describe_service(const call& asked);
+void list_instances(const call& asked);
 void list_prometheus_targets(const call& asked);
 // Registers or deregisters an instance, or sets its maintenance mode (instance_routes.cpp).
 void edit_instance(const call& asked);
@@ -170,5 +171,6 @@ void enable_server(const call& asked);
 void disable_server(const call& asked);
 void signal_server(const call& asked);
 void read_server_log(const call& asked);
+void await_log_marks(const call& asked);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

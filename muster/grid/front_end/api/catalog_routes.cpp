@@ -5,7 +5,7 @@
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/front_end/api/list_page.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 json::value endpoints_or_null(byte_view proxy) {
@@ -30,7 +30,7 @@ json::object summarise_object(const catalog::object& object) {
 
 }  // namespace
 
-json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter) {
+json::object summarise_adapter(const call& asked, const catalog::descriptor::adapter_entry& adapter) {
   const auto* active = asked.state->nodes.activity.adapters.find(adapter.id);
   return {{"id", text(adapter.id)},
           {"group", text_or_null(adapter.replica_group)},
@@ -45,7 +45,7 @@ json::object summarise_group(const call& asked, const catalog::replica_group& gr
     if (asked.state->view.state.services().withdrawals.find(member.id()) == nullptr) ++available;
   }
   for (const auto& member : group.deployed_members) {
-    if (problems::obstacle_of(member.entry, asked.state->view.state, asked.state->nodes).empty()) ++available;
+    if (services::problems::blocker_of(member.entry, asked.state->view.state, asked.state->nodes).empty()) ++available;
   }
   const auto* deployment = group.deployment.get();
   return {{"id", text(group.id())},
@@ -101,4 +101,4 @@ void list_objects(const call& asked) {
   page.answer();
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

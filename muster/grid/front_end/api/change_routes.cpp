@@ -7,6 +7,7 @@
 
 #include "muster/base/base64.hpp"
 #include "muster/base/overloaded.hpp"
+#include "muster/grid/catalog/conflicts.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/batch_body.hpp"
@@ -14,7 +15,7 @@
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/registry/deploy/hidden_instances.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 /// Returns the proxy that the change replaces or removes, or an empty view if there is none.
@@ -56,7 +57,7 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
   auto& admin = *asked.replica.administration;
   const auto& caller = asked.caller;
   const auto register_adapter = [&](registry::adapter_registration registration) {
-    asked.replica.service.registrations().register_adapter(std::move(registration), [done](const auto& outcome) {
+    asked.replica.runtime.registrations().register_adapter(std::move(registration), [done](const auto& outcome) {
       outcome ? done({}) : done(registry::refuse({errc::conflict, outcome.error().reason}));
     });
   };
@@ -71,12 +72,9 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
   };
   const auto change_services = [&](const catalog::change_services& one) {
     // Skip health reports, because the master determines the current health itself.
-    if (std::holds_alternative<catalog::report_check>(one.edit) ||
-        std::holds_alternative<catalog::judge_adapter>(one.edit)) {
-      return done({});
-    }
+    if (is_health_report(one.edit)) return done({});
     if (is_external(one.edit)) {
-      return asked.replica.service.instances().edit(caller, one.edit, [done](const result<void>& outcome) {
+      return asked.replica.runtime.instances().edit(caller, one.edit, [done](const result<void>& outcome) {
         outcome ? done({}) : done(registry::refuse(outcome.error()));
       });
     }
@@ -98,7 +96,9 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
           [&](const catalog::remove_adapter& one) { admin.remove_adapter(caller, one.id, done); }, add_application,
           sync,
           [&](const catalog::update_application& one) { admin.update_application(caller, *one.update, policy, done); },
-          [&](const catalog::remove_application& one) { admin.remove_application(caller, one.name, done); },
+          [&](const catalog::remove_application& one) {
+            admin.remove_application(caller, one.name, /*policy=*/{}, done);
+          },
           // Skip the rollout's progress records. A successful rollout ends with a `sync_application`, which has its
           // whole effect.
           [&](const catalog::set_rollout&) { done({}); }, [&](const catalog::record_rollout&) { done({}); },
@@ -111,11 +111,17 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
 }  // namespace
 
 void list_descriptors(const call& asked) {
+  const auto& stored = asked.state->view.state;
   std::vector<const catalog::application*> oldest_first;
-  for (const auto& application : asked.state->view.state.applications()) oldest_first.push_back(&application);
+  if (const auto name = asked.parameter("app"); name.empty() || !catalog::stands_alone(stored, name)) {
+    for (const auto& application : stored.applications()) oldest_first.push_back(&application);
+  } else if (const auto* application = stored.find_application(name)) {
+    oldest_first.push_back(application);
+  }
   std::ranges::sort(oldest_first, {}, &catalog::application::row_key);
   json::array applications;
-  for (const auto* one : oldest_first) applications.emplace_back(bytes_to_base64(descriptor::encode(*one->info)));
+  for (const auto* one : oldest_first)
+    applications.emplace_back(bytes_to_base64(catalog::descriptor::encode(*one->info)));
   asked.answer(json::object{{"applications", std::move(applications)},
                             {"seen_nodes", texts_json(asked.replica.administration->seen_node_names())}});
 }
@@ -123,7 +129,7 @@ void list_descriptors(const call& asked) {
 void get_default_templates(const call& asked) {
   const auto templates = asked.replica.administration->default_templates();
   if (!templates) return asked.refuse(templates.error().cause);
-  asked.answer(json::object{{"descriptor", bytes_to_base64(descriptor::encode(*templates))}});
+  asked.answer(json::object{{"descriptor", bytes_to_base64(catalog::descriptor::encode(*templates))}});
 }
 
 void check_change(const call& asked) {
@@ -132,7 +138,8 @@ void check_change(const call& asked) {
   if (sync == nullptr) {
     return asked.refuse({errc::invalid_argument, "the body is not a sync of an application in Base64"});
   }
-  const auto hidden = registry::describe_hiding(*asked.state, descriptor::expand_application(*sync->descriptor));
+  const auto hidden =
+      registry::describe_hiding(*asked.state, catalog::descriptor::expand_application(*sync->descriptor));
   asked.answer(json::object{{"hides", text_or_null(hidden.value_or(""))}});
 }
 
@@ -162,4 +169,4 @@ void apply_changes(const call& asked) {
   for (const auto& wanted : *changes) make_change(asked, wanted, /*policy=*/{}, count);
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

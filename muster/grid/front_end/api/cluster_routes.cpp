@@ -4,7 +4,7 @@
 #include <utility>
 #include "muster/grid/front_end/api/list_page.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 void refuse_without_cluster(const call& asked) {
@@ -70,4 +70,4 @@ void list_singletons(const call& asked) {
   answer_keys(asked, [](const services::cluster_key& key) { return key.is_singleton; });
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -9,7 +9,7 @@
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/registry/state/grid_problems.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 std::string_view takeover_of(const std::string& name, const replication::status& status) {
@@ -18,13 +18,13 @@ std::string_view takeover_of(const std::string& name, const replication::status&
   return status.record->is_paused ? "paused" : "in_sync";
 }
 
-json::object describe_replica(const call& asked, const problems::replica_view& view,
+json::object describe_replica(const call& asked, const services::problems::replica_view& view,
                               const replication::status& status) {
   constexpr std::array<std::string_view, 3> presence_names{"active", "behind", "missing"};
   const bool is_self = view.name == asked.replica.settings.replica_name;
   const bool is_master = is_self ? status.role == replication::role::master : view.name == status.master_name;
   const bool shares_term =
-      is_self || (view.presence == problems::replica_presence::active && !status.master_name.empty());
+      is_self || (view.presence == services::problems::replica_presence::active && !status.master_name.empty());
   const auto* endpoints = asked.state->replicas->find(view.name);
   json::object out{
       {"name", text(view.name)},
@@ -36,10 +36,13 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
       {"version", text_or_null(view.condition.version)},
       {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
       {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
-  if (std::ranges::count(status.unasked, view.name) != 0 && view.presence == problems::replica_presence::missing) {
+  if (std::ranges::count(status.unasked, view.name) != 0 &&
+      view.presence == services::problems::replica_presence::missing) {
     out["unasked"] = true;
   }
-  if (status.master_name.empty() && view.presence == problems::replica_presence::missing) out["role"] = "unknown";
+  if (status.master_name.empty() && view.presence == services::problems::replica_presence::missing) {
+    out["role"] = "unknown";
+  }
   if (shares_term) out["term"] = status.history.terms.current().number;
   if (is_master) out["lag"] = 0;
   if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);
@@ -58,7 +61,7 @@ void answer_on_front_end(const call& asked, std::function<json::value()> make) {
 }  // namespace
 
 void with_replicas(const call& asked, std::function<void(json::array)> use) {
-  asked.replica.service.publisher().list_replicas(
+  asked.replica.runtime.publisher().list_replicas(
       [asked, use = std::move(use)](auto views, const replication::status& status) {
         std::ranges::sort(views, {},
                           [&](const auto& view) { return std::pair{view.name != status.master_name, view.name}; });
@@ -71,9 +74,10 @@ void with_replicas(const call& asked, std::function<void(json::array)> use) {
 json::array problems_of(const call& asked, std::string_view subject_type) {
   const auto now_ms = asked.replica.wall_clock_ms();
   json::array out;
-  for (const auto& [problem, replicas, is_found_here] : registry::grid_problems_of(*asked.state)) {
+  for (const auto& [problem, secret_detail, replicas, is_found_here] : registry::grid_problems_of(*asked.state)) {
     if (!subject_type.empty() && (problem.subject_type != subject_type || problem.subject != asked.name)) continue;
-    std::string message{asked.sees_secrets ? problem.message : problems::without_secrets(problem.message)};
+    std::string message = problem.message;
+    if (asked.sees_secrets) message += secret_detail;
     if (!is_found_here && problem.subject_type != "replica") {
       message += fmt::format(" (reported by replica '{}')", fmt::join(replicas, "', '"));
     }
@@ -98,17 +102,17 @@ json::array notices_of(const call& asked, const json::array& replicas) {
 }
 
 void ping_replica(const call& asked) {
-  if (asked.state->is_stalled) return asked.refuse({errc::timed_out, asked.state->trouble});
-  asked.replica.service.with_replica([asked](const auto&) { asked.answer(json::object{}); });
+  if (asked.state->is_stalled) return asked.refuse({errc::timed_out, asked.state->status_message});
+  asked.replica.runtime.with_replica([asked](const auto&) { asked.answer(json::object{}); });
 }
 
 void get_counters(const call& asked) {
   std::uint64_t locates = 0;
   const auto& by_kind = asked.replica.metrics.locates;
   for (std::size_t kind = 0; kind < by_kind.size(); ++kind) {
-    const auto& by_outcome = by_kind[static_cast<metrics::locate_kind>(kind)];
+    const auto& by_outcome = by_kind[static_cast<daemon::metrics::locate_kind>(kind)];
     for (std::size_t outcome = 0; outcome < by_outcome.size(); ++outcome) {
-      locates += by_outcome[static_cast<metrics::locate_outcome>(outcome)].value();
+      locates += by_outcome[static_cast<daemon::metrics::locate_outcome>(outcome)].value();
     }
   }
   asked.answer(json::object{{"time", to_time_text(asked.replica.wall_clock_ms())},
@@ -142,9 +146,9 @@ void list_replicas(const call& asked) {
 void bootstrap_grid(const call& asked) {
   const auto force = asked.flag("force");
   if (!force) return asked.refuse(force.error());
-  asked.replica.service.roles().bootstrap(*force, [asked, force](const result<replication::serial>& outcome) {
+  asked.replica.runtime.roles().bootstrap(*force, [asked, force](const result<lineage::serial>& outcome) {
     const auto& name = asked.replica.settings.replica_name;
-    asked.replica.service.audit().add({asked.caller, "bootstrap_grid", name, *force ? "forced" : ""}, outcome);
+    asked.replica.runtime.audit().add({asked.caller, "bootstrap_grid", name, *force ? "forced" : ""}, outcome);
     outcome ? asked.then(list_replicas)({}) : asked.done(bootstrap_refusal(outcome.error()));
   });
 }
@@ -156,9 +160,9 @@ void promote_replica(const call& asked) {
 }
 
 void rejoin_replica(const call& asked) {
-  asked.replica.service.roles().rejoin(asked.name, [asked](const result<replication::serial>& outcome) {
-    asked.replica.service.audit().add({asked.caller, "rejoin_replica", asked.name},
-                                      outcome.transform([](auto) { return replication::serial{}; }));
+  asked.replica.runtime.roles().rejoin(asked.name, [asked](const result<lineage::serial>& outcome) {
+    asked.replica.runtime.audit().add({asked.caller, "rejoin_replica", asked.name},
+                                      outcome.transform([](auto) { return lineage::serial{}; }));
     outcome ? asked.then(list_replicas)({}) : asked.refuse(outcome.error());
   });
 }
@@ -206,10 +210,10 @@ void list_events(const call& asked) {
 }
 
 void list_sessions(const call& asked) {
-  auto& sessions = asked.replica.service.sessions();
-  sessions.list([asked, &sessions](const std::vector<session::session_info>& all) {
-    std::optional<session::session_id> holder;
-    if (!sessions.check_lock(session::session_id{})) {
+  auto& sessions = asked.replica.runtime.sessions();
+  sessions.list([asked, &sessions](const std::vector<registry::session::session_info>& all) {
+    std::optional<registry::session::session_id> holder;
+    if (!sessions.check_lock(registry::session::session_id{})) {
       for (const auto& info : all) holder = sessions.check_lock(info.id) ? info.id : holder;
     }
     answer_on_front_end(asked, [all, holder, now = sessions.now()] {
@@ -226,4 +230,4 @@ void list_sessions(const call& asked) {
   });
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 /// A request to one of the routes that edit a registered instance. A replica applies it to the database, and an agent
 /// to its own instances.
@@ -27,4 +27,4 @@ using instance_editor =
 /// Applies the request's edits in order, and then sends the response through `done`.
 void carry_out(instance_request wanted, const instance_editor& edit, const responder& done);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

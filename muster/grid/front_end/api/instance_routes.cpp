@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 /// The service name or instance id in a request's path, and the query parameters. This is separate from `call`, which
@@ -42,8 +42,8 @@ result<void> read_check(const parameters& asked, catalog::registration& record) 
                               .remove_after_ms = *remove_after,
                               .target = std::string{kind == ttl ? "" : asked.parameter(to_string(kind))}}});
     auto& check = record.checks.back().definition;
-    descriptor::move_login_to_header(check.target, check.headers);
-    const bool has_scheme = check.target.starts_with("grpc") && descriptor::parse_check_target(check.target);
+    catalog::descriptor::move_login_to_header(check.target, check.headers);
+    const bool has_scheme = check.target.starts_with("grpc") && catalog::descriptor::parse_check_target(check.target);
     if (kind == grpc && !has_scheme) check.target.insert(0, "grpc:");
   }
   if (record.checks.empty() && !(asked.parameter("interval").empty() && asked.parameter("remove-after").empty())) {
@@ -141,10 +141,10 @@ void edit_instance(const call& asked) {
   }
   carry_out(
       *std::move(wanted),
-      [&instances = asked.replica.service.instances(), caller = asked.caller](const auto& one, const auto& next) {
+      [&instances = asked.replica.runtime.instances(), caller = asked.caller](const auto& one, const auto& next) {
         instances.edit(caller, one, next);
       },
       asked.done);
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

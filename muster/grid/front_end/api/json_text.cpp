@@ -6,7 +6,7 @@
 
 #include "muster/base/utf8.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 constexpr std::size_t values_max = 200'000;
@@ -41,4 +41,4 @@ result<boost::json::value> parse_json_body(std::string_view body, std::size_t de
               depth_max, failure.message(), std::ranges::count(read, '\n') + 1, column);
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -6,7 +6,7 @@
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 constexpr duration refresh_interval = std::chrono::milliseconds{100};
@@ -60,7 +60,7 @@ class collection_editor {
 
 template <typename Map>
 void add_changed_ids(std::set<std::string_view>& ids, const Map& before, const Map& after) {
-  observation::for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
+  deployment::observation::for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
     ids.insert((record != nullptr ? record : old_record)->id());
   });
 }
@@ -76,7 +76,7 @@ instant live_feed::turn() {
   }
   if (strand_.now() < refresh_at_) return refresh_at_;
   refresh_at_ = instant_never;
-  with_replicas({replica_, replica_.service.current()}, [this](json::array replicas) {
+  with_replicas({replica_, replica_.runtime.current()}, [this](json::array replicas) {
     strand_.post([this, replicas = std::move(replicas)]() mutable { refresh(std::move(replicas)); });
   });
   return refresh_at_;
@@ -104,7 +104,7 @@ json::object live_feed::take_differences(json::array replicas) {
       snapshot_[name].emplace_object();
     }
   }
-  const call view{replica_, replica_.service.current()};
+  const call view{replica_, replica_.runtime.current()};
   const auto before = std::exchange(shown_, view.state);
   const auto& stored = shown_->view.state;
   json::object differences;
@@ -113,18 +113,18 @@ json::object live_feed::take_differences(json::array replicas) {
   edit("notices").replace_all(notices_of(view, replicas), {"kind"});
   edit("replicas").replace_all(std::move(replicas), {"name"});
   // The replicas' reports hold their problems, and the master's also says which rollouts are running.
-  const bool has_news = !before->problems.is_same_as(shown_->problems) || before->replicas != shown_->replicas ||
-                        before->master_name != shown_->master_name;
-  if (has_news) edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
+  const bool has_update = !before->problems.is_same_as(shown_->problems) || before->replicas != shown_->replicas ||
+                          before->master_name != shown_->master_name;
+  if (has_update) edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
   const bool has_new_applications = !before->view.state.applications().is_same_as(stored.applications());
-  if (has_new_applications || has_news) edit("applications").replace_all(applications_of(view), {"name"});
+  if (has_new_applications || has_update) edit("applications").replace_all(applications_of(view), {"name"});
 
   edit("restarts").replace_all(restarts_of(view), {"id"});
   std::set<std::string_view> servers;
   add_changed_ids(servers, before->view.state.servers(), stored.servers());
   add_changed_ids(servers, before->nodes.servers, shown_->nodes.servers);
   add_changed_ids(servers, before->nodes.leaving_servers, shown_->nodes.leaving_servers);
-  observation::for_each_changed(before->nodes.usage, shown_->nodes.usage, [&](auto, const auto* report) {
+  deployment::observation::for_each_changed(before->nodes.usage, shown_->nodes.usage, [&](auto, const auto* report) {
     if (report == nullptr) return;
     for (const auto& [id, usage] : report->value.servers) servers.insert(id);
   });
@@ -135,12 +135,12 @@ json::object live_feed::take_differences(json::array replicas) {
 
   std::set<std::string_view> groups;
   add_changed_ids(groups, before->view.state.replica_groups(), stored.replica_groups());
-  observation::for_each_changed(before->view.state.services().withdrawals, stored.services().withdrawals,
-                                [&](auto id, const auto*) {
-                                  if (const auto* adapter = stored.find_adapter(id)) {
-                                    groups.insert(adapter->replica_group());
-                                  }
-                                });
+  deployment::observation::for_each_changed(before->view.state.services().withdrawals, stored.services().withdrawals,
+                                            [&](auto id, const auto*) {
+                                              if (const auto* adapter = stored.find_adapter(id)) {
+                                                groups.insert(adapter->replica_group());
+                                              }
+                                            });
   if (has_new_applications || !servers.empty() ||
       !before->nodes.activity.nodes.is_same_as(shown_->nodes.activity.nodes)) {
     edit("nodes").replace_all(nodes_of(view), {"name"});
@@ -153,10 +153,11 @@ json::object live_feed::take_differences(json::array replicas) {
     edit("groups").set(text(id), group != nullptr ? json::value(summarise_group(view, *group)) : nullptr);
   }
   if (before->cluster != shown_->cluster) edit("members").replace_all(members_of(view), {"name"});
-  observation::for_each_changed(before->services.by_name, shown_->services.by_name, [&](auto key, const auto* service) {
-    const bool is_listed = service != nullptr && !service->value.is_built_in();
-    edit("services").set(key, is_listed ? json::value(summarise_service(service->value)) : nullptr);
-  });
+  deployment::observation::for_each_changed(
+      before->services.by_name, shown_->services.by_name, [&](auto key, const auto* service) {
+        const bool is_listed = service != nullptr && !service->value.is_built_in();
+        edit("services").set(key, is_listed ? json::value(summarise_service(service->value)) : nullptr);
+      });
   return differences;
 }
 
@@ -165,4 +166,4 @@ void live_feed::broadcast(const event_text& event) {
   std::erase_if(subscribers_, [&](const subscriber& send) { return !send(event); });
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

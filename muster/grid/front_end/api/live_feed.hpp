@@ -9,7 +9,7 @@
 
 #include "muster/grid/front_end/api/routes.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 /// The server-sent events of `/api/v1/stream`: a full snapshot of the grid (the "picture"), and then its changes. Each
 /// event is encoded once for all subscribers, so none has secrets. Owned by one strand.
@@ -42,4 +42,4 @@ class live_feed {
   event_text snapshot_event_;     ///< caches the encoded `snapshot_`; null after a change
 };
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -9,7 +9,7 @@
 
 /// The requests of operators, as paths below `/api/v1/` with answers in JSON. A front end authenticates the caller, and
 /// passes the request to a replica.
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 struct request {
   std::string method;
@@ -54,4 +54,4 @@ struct credentials {
 /// Forwards a request to another replica, usually a change from a slave to the master. It must not block.
 using forwarder = std::function<void(const credentials&, const request&, const responder&)>;
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

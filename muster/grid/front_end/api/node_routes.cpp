@@ -6,24 +6,8 @@
 #include "muster/grid/daemon/settings/machine_position.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
-
-struct server_tally {
-  std::size_t deployed{0};
-  std::size_t running{0};
-};
-
-std::map<std::string_view, server_tally> tally_by_node(const registry::published_state& state) {
-  std::map<std::string_view, server_tally> tallies;
-  for (const auto& server : state.view.state.servers()) ++tallies[server.entry.node].deployed;
-  for (const auto* servers : {&state.nodes.servers, &state.nodes.leaving_servers}) {
-    for (const auto& server : *servers) {
-      if (server.status.state != node_protocol::server_state::inactive) ++tallies[server.node].running;
-    }
-  }
-  return tallies;
-}
 
 /// The address that the machine's agent advertises, or else the one from which its node has connected.
 std::string address_of_machine(const registry::published_state& state, const std::string& name) {
@@ -33,8 +17,9 @@ std::string address_of_machine(const registry::published_state& state, const std
   return node != nullptr ? config::without_port(node->address) : "";
 }
 
-json::object summarise_node(const registry::published_state& state, const std::string& name, server_tally servers) {
+json::object summarise_node(const registry::published_state& state, const std::string& name) {
   const auto& grid = state.nodes;
+  const auto servers = grid.tally_of(name);
   json::object out{{"name", text(name)},
                    {"state", grid.is_awaited(name) ? "connecting" : "down"},
                    {"servers", servers.deployed},
@@ -91,10 +76,9 @@ json::object describe_revocation(const std::string& name, const registry::revoca
 }  // namespace
 
 json::array nodes_of(const call& asked) {
-  auto tallies = tally_by_node(*asked.state);
   json::array nodes;
   const auto names = asked.replica.administration->node_names();
-  for (const auto& name : names) nodes.emplace_back(summarise_node(*asked.state, name, tallies[name]));
+  for (const auto& name : names) nodes.emplace_back(summarise_node(*asked.state, name));
   return nodes;
 }
 
@@ -103,14 +87,14 @@ void list_nodes(const call& asked) { asked.answer(nodes_of(asked)); }
 void describe_node(const call& asked) {
   const auto known = asked.replica.administration->host_of({registry::process_kind::node, asked.name});
   if (!known) return asked.refuse(known.error().cause);
-  auto out = summarise_node(*asked.state, asked.name, tally_by_node(*asked.state)[asked.name]);
+  auto out = summarise_node(*asked.state, asked.name);
   if (const auto* node = asked.state->nodes.nodes.find(asked.name)) {
     out["system"] = text(fmt::format("{} {} {}", node->facts.os, node->facts.release, node->facts.machine));
     out["processors"] = node->facts.processors;
     out["data_directory"] = text(node->facts.data_directory);
   }
   const auto* host = asked.state->services.find_host(asked.name);
-  out["zone"] = text_or_null(host != nullptr ? config::zone_in(host->meta) : "");
+  out["zone"] = text_or_null(host != nullptr ? daemon::zone_in(host->meta) : "");
   auto& registered = out["registered"].emplace_array();
   for (const auto* one : asked.state->services.instances_on(asked.name)) {
     if (one->source != services::source::registered) continue;
@@ -132,7 +116,7 @@ void revoke_node(const call& asked) {
   if (!until_ms && asked.target.parameters.contains("until")) {
     return asked.refuse({errc::invalid_argument, "the parameter 'until' must be a time in milliseconds since 1970"});
   }
-  asked.replica.service.trust().revoke(asked.caller, asked.name, until_ms, [asked](const auto& report) {
+  asked.replica.runtime.trust().revoke(asked.caller, asked.name, until_ms, [asked](const auto& report) {
     report ? asked.answer(describe_revocation(asked.name, *report)) : asked.refuse(report.error());
   });
 }
@@ -159,4 +143,4 @@ void resume_node(const call& asked) {
                                            asked.then(describe_node));
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

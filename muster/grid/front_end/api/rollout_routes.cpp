@@ -2,8 +2,9 @@
 
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 /// Whether the rollout is paused until a slave confirms that this master has not been replaced by another one.
@@ -36,7 +37,7 @@ json::object summarise_record(const call& asked, const catalog::rollout_record& 
   return {{"application", text(fmt::to_string(fmt::join(record.applications, ",")))},
           {"switched", record.switched},
           {"total", record.steps.size()},
-          {"failure", text_or_null(problems::without_secrets(record.failure))},
+          {"failure", text_or_null(services::problems::read_failure(record.failure).summary)},
           {"running", is_driven(*asked.state, record)},
           {"waiting", reason_to_wait(asked, &record)},
           {"begun_by", text_or_null(record.user)},
@@ -45,8 +46,8 @@ json::object summarise_record(const call& asked, const catalog::rollout_record& 
 }
 
 json::object describe_record(const call& asked, const catalog::rollout_record& record) {
-  const auto shown = [&](std::string_view failure) {
-    return text_or_null(asked.sees_secrets ? failure : problems::without_secrets(failure));
+  const auto shown = [&](const std::string& failure) {
+    return text_or_null(asked.sees_secrets ? failure : services::problems::read_failure(failure).summary);
   };
   json::array steps;
   for (const auto& step : record.steps) {
@@ -58,6 +59,8 @@ json::object describe_record(const call& asked, const catalog::rollout_record& r
   out["failure"] = shown(record.failure);
   out["state"] = to_string(record.stage);
   out["begun"] = to_time_text(record.begun_ms);
+  const auto* application = asked.state->view.state.find_application(record.applications.front());
+  out["changed_since"] = application == nullptr || application->info->updateTime > record.begun_ms;
   out["taken_over"] = record.was_taken_over;
   out["steps"] = std::move(steps);
   out["left_out"] = texts_json(record.left_out);
@@ -75,7 +78,8 @@ json::value summarise_rollout(const call& asked, const catalog::application& app
       {"application", text(application.id())},
       {"switched", rollout.switched},
       {"total", rollout.steps.size()},
-      {"failure", text_or_null(problems::without_secrets(record != nullptr ? record->failure : rollout.failure))},
+      {"failure",
+       text_or_null(services::problems::read_failure(record != nullptr ? record->failure : rollout.failure).summary)},
       {"running", user.has_value()},
       {"waiting", reason_to_wait(asked, record)},
       {"begun_by", text_or_null(user.value_or(""))},
@@ -144,4 +148,4 @@ void undo_rollout(const call& asked) {
       asked.caller, asked.name, *allows_down ? undo_without_down_nodes : undo, asked.then(list_applications));
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

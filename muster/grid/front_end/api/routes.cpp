@@ -7,7 +7,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 struct route {
@@ -77,18 +77,19 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/servers", for_readers, list_servers, {"id", "node", "app", "group"}},
     {"GET", "/api/v1/servers/*", for_readers, describe_server},
     {"GET", "/api/v1/servers/*/logs", for_admins, read_server_log, {"file", "lines", "cursor", "node"}},
+    {"GET", "/api/v1/log-marks", for_admins, await_log_marks, {"id", "node", "app", "group", "index", "timeout"}},
     {"POST", "/api/v1/servers/*/start", for_admins, start_server},
     {"POST", "/api/v1/servers/*/stop", for_admins, stop_server},
     {"POST", "/api/v1/servers/*/restart", for_disruptions, restart_server, {"delay", "stable", "allow-down"}},
     {"POST", "/api/v1/servers/*/enable", for_admins, enable_server},
     {"POST", "/api/v1/servers/*/disable", for_admins, disable_server},
     {"POST", "/api/v1/servers/*/signal", for_admins, signal_server, {"signal"}},
-    {"GET", "/api/v1/applications", for_readers, list_applications, {"consistent"}},
+    {"GET", "/api/v1/applications", for_readers, list_applications, {"consistent", "app"}},
     {"POST", "/api/v1/applications/validate", for_admins, validate_application},
     {"POST", "/api/v1/applications/diff", for_admins, diff_application},
     {"POST", "/api/v1/applications/sync", for_master, sync_application, sync_parameters},
     {"GET", "/api/v1/applications/*", for_readers, describe_application},
-    {"DELETE", "/api/v1/applications/*", for_master, remove_application},
+    {"DELETE", "/api/v1/applications/*", for_master, remove_application, {"if-tag"}},
     {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout, {"allow-down"}},
     {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout, {"allow-down"}},
     {"GET", "/api/v1/applications/*/versions", for_readers, list_versions},
@@ -104,7 +105,7 @@ constexpr auto routes = std::to_array<route>({
      for_master,
      roll_restart,
      {"id", "node", "app", "group", "delay", "stable", "allow-down", "rollout"}},
-    {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
+    {"GET", "/api/v1/descriptors", for_admins, list_descriptors, {"app"}},
     {"GET", "/api/v1/templates", for_admins, get_default_templates},
     {"POST", "/api/v1/changes", for_master, apply_change, sync_parameters},
     {"POST", "/api/v1/changes/check", for_admins, check_change},
@@ -114,17 +115,18 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
     {"GET", "/api/v1/objects", for_readers, list_objects, {"after", "limit", "type"}},
     {"GET", "/api/v1/services", for_readers, list_services, {"tag"}},
-    {"GET", "/api/v1/services/*", for_readers, describe_service},
+    {"GET", "/api/v1/services/*", for_readers, describe_service, {"id"}},
     {"POST",
      "/api/v1/services/*/register",
      for_registrants,
      edit_instance,
      {"id", "address", "port", "tag", "meta", "ttl", "http", "tcp", "grpc", "interval", "remove-after"}},
+    {"GET", "/api/v1/instances", for_readers, list_instances, {"match", "limit"}},
     {"DELETE", "/api/v1/instances/*", for_registrants, edit_instance},
     {"POST", "/api/v1/instances/*/maintenance", for_registrants, edit_instance, {"end", "reason"}},
     {"GET", "/api/v1/prometheus", for_readers, list_prometheus_targets, {"service", "tag", "passing"}},
     {"GET", "/api/v1/cluster/members", for_readers, list_members},
-    {"GET", "/api/v1/cluster/keys", for_readers, list_keys, {"after", "limit"}},
+    {"GET", "/api/v1/cluster/keys", for_readers, list_keys, {"after", "match", "limit"}},
     {"GET", "/api/v1/cluster/singletons", for_readers, list_singletons, {"after", "limit"}},
 });
 
@@ -219,7 +221,7 @@ std::optional<result<instance_request>> read_instance_request(const request& ask
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done) {
   call current{.replica = replica,
-               .state = replica.service.current(),
+               .state = replica.runtime.current(),
                .caller = caller,
                .granted = granted,
                .sees_secrets = granted == right::admin,
@@ -234,4 +236,4 @@ void handle(const backend& replica, const registry::requester& caller, right gra
   (*found)->handler(current);
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -11,7 +11,7 @@
 #include "muster/grid/front_end/api/messages.hpp"
 #include "muster/grid/registry/admin/administration.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 /// One page of lines from the event log.
 struct event_page {
@@ -30,20 +30,20 @@ struct new_token {
 struct open_backup {
   registry::row_stream rows;
   instant used_at;
-  replication::serial last_change{};
+  lineage::serial last_change{};
 };
 
 /// One replica, as the routes see it.
 struct backend {
-  const config::registry_settings& settings;
-  registry::service& service;
+  const daemon::registry_settings& settings;
+  registry::replica_runtime& runtime;
   executor& strand;  ///< the front end's strand, on which the routes run
   std::shared_ptr<registry::administration> administration;
   std::function<std::int64_t()> wall_clock_ms;
   /// Reads a page of the event log. An empty cursor starts at the oldest event, and `recent` about a thousand events
   /// from the end.
   std::function<result<event_page>(std::string_view cursor, std::string_view since)> read_events;
-  const metrics::registry_metrics& metrics;
+  const daemon::metrics::registry_metrics& metrics;
   std::function<void()> on_backup_saved{[] {}};
   forwarder pass_on{};  ///< forwards a request to the replica that the request names
   /// The open backups, by id. Use them only on `strand`.
@@ -100,9 +100,9 @@ void handle(const backend& replica, const registry::requester& caller, right gra
 /// The answer to `GET /api/v1/services` at an agent that reaches no replica.
 [[nodiscard]] response list_stale_services(const services::view& known, std::string_view target);
 
-[[nodiscard]] std::vector<metrics::registry_metrics::server_metrics> metrics_of_servers(
+[[nodiscard]] std::vector<daemon::metrics::registry_metrics::server_metrics> metrics_of_servers(
     const registry::published_state& state);
 /// How many deployed servers are in each state. The state is "unknown" if no node reports the server.
 [[nodiscard]] std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -5,14 +5,15 @@
 
 #include "muster/base/utf8.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/grid/catalog/descriptor/service_properties.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
-using server_selection = std::map<std::string_view, const descriptor::server_entry*>;
+using server_selection = std::map<std::string_view, const catalog::descriptor::server_entry*>;
 
 void answer_summary(const call& asked) {
   const auto* server = asked.state->view.state.find_server(asked.name);
@@ -93,10 +94,10 @@ result<void> narrow(const call& asked, server_selection& servers, std::string_vi
   return {};
 }
 
-json::array adapters_of(const call& asked) {
+json::array adapters_of(const call& asked, const catalog::deployed_server& server) {
   json::array out;
-  for (const auto& adapter : asked.state->view.state.deployed_adapters()) {
-    if (adapter.entry.server == asked.name) out.emplace_back(summarise_adapter(asked, adapter.entry));
+  for (const auto& adapter : asked.state->view.state.find_application(server.application->text())->owned->adapters) {
+    if (adapter.server == server.id()) out.emplace_back(summarise_adapter(asked, adapter));
   }
   return out;
 }
@@ -107,20 +108,29 @@ json::array texts_of(const std::vector<std::string>& values) {
   return out;
 }
 
-std::string to_cursor(const node_protocol::file_position& position) {
-  const auto encoded = node_protocol::encode_inspection(node_protocol::file_read{.from = position});
+std::string to_cursor(const node::protocol::file_position& position) {
+  const auto encoded = node::protocol::encode_inspection(node::protocol::file_read{.from = position});
   return percent_encode(std::string{encoded.begin(), encoded.end()});
 }
 
-std::optional<node_protocol::file_position> from_cursor(std::string_view cursor) {
+std::optional<node::protocol::file_position> from_cursor(std::string_view cursor) {
   const auto encoded = percent_decode(cursor).value_or("");
-  const auto decoded = node_protocol::decode_inspection(bytes{encoded.begin(), encoded.end()});
-  const auto* read = decoded ? std::get_if<node_protocol::file_read>(&*decoded) : nullptr;
+  const auto decoded = node::protocol::decode_inspection(bytes{encoded.begin(), encoded.end()});
+  const auto* read = decoded ? std::get_if<node::protocol::file_read>(&*decoded) : nullptr;
   return read != nullptr ? read->from : std::nullopt;
 }
 
-void read_log(const call& asked, const node_protocol::file_read& read) {
-  auto on_chunk = [asked, next = read](const registry::admin_result<node_protocol::file_chunk>& chunk) mutable {
+/// Whether a log cannot be read because its server has not run yet.
+bool lacks_logs(const call& asked, const error& cause) {
+  const auto* reported = asked.state->nodes.servers.find(asked.name);
+  return cause.code == errc::unavailable && reported != nullptr && reported->status.condition.starts == 0;
+}
+
+void read_log(const call& asked, const node::protocol::file_read& read) {
+  auto on_chunk = [asked, next = read](const registry::admin_result<node::protocol::file_chunk>& chunk) mutable {
+    if (!chunk && !next.from && lacks_logs(asked, chunk.error().cause)) {
+      return asked.answer(json::object{{"text", ""}, {"file_id", ""}, {"cursor", ""}, {"at_end", true}});
+    }
     if (!chunk) return asked.refuse(chunk.error().cause);
     // A read without a position only finds where the last lines begin, so read again from there.
     if (!std::exchange(next.from, chunk->next)) return read_log(asked, next);
@@ -134,9 +144,24 @@ void read_log(const call& asked, const node_protocol::file_read& read) {
   asked.replica.administration->read_file(server, read, std::move(on_chunk));
 }
 
+std::string log_index_of(const registry::published_state& state) { return std::to_string(state.nodes.log_index); }
+
+void answer_log_marks(const call& asked) {
+  json::object out{{"index", log_index_of(*asked.state)}};
+  if (log_index_of(*asked.state) == asked.parameter("index")) return asked.answer(out);
+  const auto ids = selected_servers(asked);
+  if (!ids) return asked.refuse(ids.error());
+  auto& marks = out["marks"].emplace_object();
+  for (const auto& id : *ids) {
+    const auto* mark = asked.state->nodes.log_marks.get(id);
+    marks[text(id)] = mark == nullptr ? "unreported" : text_or_null(*mark != 0 ? std::to_string(*mark) : "");
+  }
+  asked.answer(out);
+}
+
 }  // namespace
 
-json::object summarise_server(const call& asked, const descriptor::server_entry& server) {
+json::object summarise_server(const call& asked, const catalog::descriptor::server_entry& server) {
   json::object out{{"id", text(server.id)},    {"node", text(server.node)}, {"application", text(server.application)},
                    {"state", "unknown"},       {"enabled", nullptr},        {"pid", nullptr},
                    {"uptime_s", nullptr},      {"restarts", nullptr},       {"last_failure", nullptr},
@@ -156,7 +181,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   }
   out["restarts"] = std::max(condition.starts, 1U) - 1;
   out["crashes"] = status.ends.count;
-  out["failing"] = !problems::examine_server(*reported).empty();
+  out["failing"] = !services::problems::examine_server(*reported).empty();
   out["outdated"] = registry::is_outdated(*asked.state, server.id);
   if (const auto* usage = asked.state->nodes.usage_of(*reported)) {
     out["memory_bytes"] = usage->memory_bytes;
@@ -173,8 +198,9 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   return out;
 }
 
-std::vector<metrics::registry_metrics::server_metrics> metrics_of_servers(const registry::published_state& state) {
-  std::vector<metrics::registry_metrics::server_metrics> out;
+std::vector<daemon::metrics::registry_metrics::server_metrics> metrics_of_servers(
+    const registry::published_state& state) {
+  std::vector<daemon::metrics::registry_metrics::server_metrics> out;
   for (const auto& server : state.view.state.servers()) {
     const auto* reported = state.nodes.servers.find(server.id());
     if (reported == nullptr) continue;
@@ -190,8 +216,8 @@ std::vector<metrics::registry_metrics::server_metrics> metrics_of_servers(const 
 
 std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state) {
   std::map<std::string_view, std::uint64_t> counts{{"unknown", 0}};
-  for (const auto name : node_protocol::server_state_names) counts[name] = 0;
-  counts.erase(to_string(node_protocol::server_state::destroyed));
+  for (const auto name : node::protocol::server_state_names) counts[name] = 0;
+  counts.erase(to_string(node::protocol::server_state::destroyed));
   for (const auto& server : state.view.state.servers()) {
     const auto* reported = state.nodes.servers.find(server.id());
     ++counts[reported != nullptr ? to_string(reported->status.state) : "unknown"];
@@ -228,11 +254,15 @@ void describe_server(const call& asked) {
   auto out = summarise_server(asked, deployed->entry);
   out["exe"] = text(described.exe);
   out["logs"] = texts_of(described.logs);
-  out["adapters"] = adapters_of(asked);
-  for (const auto* one : asked.state->services.instances_on(deployed->entry.node)) {
-    if (one->source != services::source::deployed || one->server != asked.name) continue;
-    out["service"] = text(one->record->instance.name);
-    if (one->port() != 0) out["port"] = one->port();
+  out["adapters"] = adapters_of(asked, *deployed);
+  const auto declared = catalog::descriptor::read_service_properties(described).value_or(service_instance{});
+  if (const auto* service = asked.state->services.find(declared.name)) {
+    for (const auto& entry : service->instances) {
+      const auto& one = entry.value;
+      if (one.source != services::source::deployed || one.server != asked.name) continue;
+      out["service"] = text(one.record->instance.name);
+      if (one.port() != 0) out["port"] = one.port();
+    }
   }
   if (asked.sees_secrets) {
     out["options"] = texts_of(described.options);
@@ -284,13 +314,13 @@ void read_server_log(const call& asked) {
     return asked.refuse(
         {errc::invalid_argument, fmt::format("the number of lines must be 0 to {}, or -1 for all", lines_max)});
   }
-  node_protocol::file_read read{.kind = node_protocol::file_kind::log,
-                                .log = std::string{asked.parameter("file", "stderr")},
-                                .from = from_cursor(asked.parameter("cursor")),
-                                .last_lines = static_cast<std::int32_t>(*lines),
-                                .bytes_max = node_protocol::chunk_bytes_max / 8};
-  if (read.log == "stdout") read.kind = node_protocol::file_kind::standard_output;
-  if (read.log == "stderr") read.kind = node_protocol::file_kind::standard_error;
+  node::protocol::file_read read{.kind = node::protocol::file_kind::log,
+                                 .log = std::string{asked.parameter("file", "stderr")},
+                                 .from = from_cursor(asked.parameter("cursor")),
+                                 .last_lines = static_cast<std::int32_t>(*lines),
+                                 .bytes_max = node::protocol::chunk_bytes_max / 8};
+  if (read.log == "stdout") read.kind = node::protocol::file_kind::standard_output;
+  if (read.log == "stderr") read.kind = node::protocol::file_kind::standard_error;
   if (!read.from && !asked.parameter("cursor").empty()) {
     return asked.refuse(
         {errc::invalid_argument, "the cursor is not valid; use one from an earlier answer, or omit it"});
@@ -298,4 +328,19 @@ void read_server_log(const call& asked) {
   read_log(asked, read);
 }
 
-}  // namespace muster::api
+void await_log_marks(const call& asked) {
+  const auto timeout = parse_delay(asked.parameter("timeout", "0s"));
+  if (!timeout || *timeout > std::chrono::minutes{1}) {
+    return asked.refuse({errc::invalid_argument, "'timeout' must be a time of up to 1m, such as 30s"});
+  }
+  if (log_index_of(*asked.state) != asked.parameter("index")) return answer_log_marks(asked);
+  auto& runtime = asked.replica.runtime;
+  const auto posted = runtime.strand().try_post([&runtime, timeout = *timeout, asked] {
+    runtime.nodes().waiters().add(
+        [&runtime, index = asked.state->nodes.log_index] { return runtime.current()->nodes.log_index != index; },
+        runtime.strand().now() + timeout, [answer = asked.then(answer_log_marks)](const auto&) { answer({}); });
+  });
+  if (!posted) asked.refuse(posted.error());
+}
+
+}  // namespace muster::grid::front_end::api

@@ -10,9 +10,9 @@
 #include "muster/base/json_output.hpp"
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
-#include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/front_end/api/list_page.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 using catalog::health;
@@ -162,8 +162,26 @@ void describe_service(const call& asked) {
   auto out = summarise_service(*service);
   out["hidden"] = std::move(hidden);
   auto& instances = out["instances"].emplace_array();
-  for (const auto* one : service->sorted()) instances.emplace_back(describe_instance(*one));
+  for (const auto* one : service->sorted()) {
+    if (asked.parameter("id", one->id()) != one->id()) continue;
+    instances.emplace_back(describe_instance(asked.replica.runtime.instances().with_latest_outputs(*one)));
+  }
   asked.answer(std::move(out));
+}
+
+void list_instances(const call& asked) {
+  list_page page{asked};
+  for (const auto* service : asked.state->services.sorted()) {
+    if (service->is_built_in()) continue;
+    for (const auto& entry : service->instances) {
+      page.offer(entry.value.id(), [service, &one = entry.value] {
+        auto out = describe_instance(one);
+        out["service"] = service->name;
+        return out;
+      });
+    }
+  }
+  page.answer();
 }
 
 void list_prometheus_targets(const call& asked) {
@@ -191,4 +209,4 @@ void list_prometheus_targets(const call& asked) {
   asked.answer(std::move(out));
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -5,7 +5,7 @@
 
 #include "muster/base/duration_text.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 result<parsed_target> parse_target(std::string_view target) {
   if (target.size() > target_bytes_max) {
@@ -24,4 +24,4 @@ result<duration> parse_delay(std::string_view text) {
   return fail(errc::invalid_argument, "the delay must be a time of up to 24h, such as 30s");
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

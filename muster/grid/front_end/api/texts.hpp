@@ -9,7 +9,7 @@
 #include "muster/base/url.hpp"
 
 /// The forms in which requests and answers write names and times.
-namespace muster::api {
+namespace muster::grid::front_end::api {
 
 inline constexpr std::size_t target_bytes_max = 65'536;
 
@@ -34,4 +34,4 @@ inline constexpr std::string_view restart_delay_default = "1s";
 /// needs no unit.
 [[nodiscard]] result<duration> parse_delay(std::string_view text);
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

@@ -6,7 +6,7 @@
 #include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 bool is_on_this_machine(const registry::requester& caller) {
@@ -88,4 +88,4 @@ void remove_token(const call& asked) {
   asked.replica.administration->remove_token(asked.caller, asked.name, asked.then(list_tokens));
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

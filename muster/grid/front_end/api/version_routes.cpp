@@ -3,6 +3,7 @@
 #include <set>
 
 #include <IceGrid/AdminTypes.h>
+#include <boost/json/value_from.hpp>
 
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"
@@ -12,12 +13,12 @@
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
-namespace muster::api {
+namespace muster::grid::front_end::api {
 namespace {
 
 /// The program and its arguments, if `muster run` has made this version.
 json::value command_of(const result<IceGrid::ApplicationDescriptor>& version) {
-  if (!version || !descriptor::has_copies(*version) || version->serverTemplates.size() != 1) return nullptr;
+  if (!version || !catalog::descriptor::has_copies(*version) || version->serverTemplates.size() != 1) return nullptr;
   const auto& definition = version->serverTemplates.begin()->second.descriptor;
   const auto* server = dynamic_cast<const IceGrid::ServerDescriptor*>(definition.get());
   if (server == nullptr) return nullptr;
@@ -30,7 +31,7 @@ struct rollback {
   const catalog::application* stored;
   std::uint64_t version;
   IceGrid::ApplicationDescriptor wanted;
-  descriptor::contents expanded{descriptor::expand_application(wanted)};
+  catalog::descriptor::contents expanded{catalog::descriptor::expand_application(wanted)};
 
   [[nodiscard]] json::object summary() const {
     auto out = summarise_change(stored, wanted, expanded);
@@ -69,9 +70,12 @@ void list_versions(const call& asked) {
   if (!stored) return asked.refuse(stored.error());
   const auto versions = catalog::versions_of(**stored);
   json::array out;
+  const auto rollbacks = catalog::rollbacks_of(**stored, asked.state->view.state.rollouts());
   for (const auto& [number, deployed] : versions) {
+    const auto rollback = rollbacks.find(number);
     out.emplace_back(
         json::object{{"version", number},
+                     {"rollback_to", rollback != rollbacks.end() ? json::value_from(rollback->second) : nullptr},
                      {"deployed", to_time_text(deployed.time_ms)},
                      {"deployed_by", text(deployed.user)},
                      {"current", number == versions.back().number},
@@ -105,4 +109,4 @@ void roll_back(const call& asked) {
       });
 }
 
-}  // namespace muster::api
+}  // namespace muster::grid::front_end::api

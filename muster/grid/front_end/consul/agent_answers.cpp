@@ -10,7 +10,7 @@
 #include "muster/grid/front_end/consul/answers.hpp"
 #include "muster/grid/front_end/consul/entries.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 /// The Consul version that Muster reports. Clients choose their requests by it, so it is the version that the tests
@@ -207,4 +207,4 @@ result<written> agent_health_by_name(const reading& in) {
   return health.finish(entries);
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -12,7 +12,7 @@
 #include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/consul/entries.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 using catalog::health;
@@ -275,4 +275,4 @@ result<written> no_instances(const reading& /*in*/) { return written{"[]"}; }
 
 result<written> missing_key(const reading& /*in*/) { return written{.status = 404}; }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -4,7 +4,7 @@
 
 /// These functions build the JSON answers of Consul's read routes, and are named after their paths. Every host counts
 /// as a node, and so does the address of each instance that has no host.
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 // The answers under /v1/agent/ (agent_answers.cpp).
 [[nodiscard]] result<written> agent_self(const reading& in);
@@ -33,4 +33,4 @@ namespace muster::consul {
 /// Answers a read of a key with 404, because Muster has no key-value store.
 [[nodiscard]] result<written> missing_key(const reading& in);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

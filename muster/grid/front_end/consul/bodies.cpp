@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/consul/field_reader.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 /// Where a definition comes from. Only a file may define a script check, so that the right to register does not allow
@@ -90,7 +90,7 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
              "defined either by a TTL, or by an Interval and exactly one of HTTP, TCP, GRPC and Args");
   if (is_script && check.timeout_ms == 0) check.timeout_ms = script_timeout_ms_default;
   if (check.kind == grpc) check.target = grpc_scheme + ((service.starts_with(':') ? "localhost" : "") + service);
-  if (check.kind == http) descriptor::move_login_to_header(check.target, check.headers);
+  if (check.kind == http) catalog::descriptor::move_login_to_header(check.target, check.headers);
   if (check.kind == ttl) {
     check.method = check.body = {};
     check.headers.clear();
@@ -285,4 +285,4 @@ result<catalog::report_check> read_update_body(std::string_view check_id, std::s
   return edit;
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -9,7 +9,7 @@
 
 /// The JSON that Consul's clients send. Names of fields match in any case. An unknown field is refused unless it is
 /// empty, because many clients send all fields that they know. The parsers are safe for untrusted input.
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 
@@ -31,4 +31,4 @@ inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 /// Reads a time in Go's form, such as `1m30s`.
 [[nodiscard]] std::optional<duration> parse_go_duration(std::string_view text);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -8,7 +8,7 @@
 #include "muster/grid/front_end/consul/field_reader.hpp"
 #include "muster/grid/front_end/consul/hcl.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 /// The top-level settings in Consul's configuration reference, which Muster ignores. An unknown name is rejected,
@@ -156,4 +156,4 @@ result<definition_file> read_definition_file(std::string_view text, file_syntax 
   return out;
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -7,7 +7,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 enum class file_syntax : std::uint8_t { json, hcl };
 
@@ -19,4 +19,4 @@ struct definition_file {
 /// Reads a Consul configuration file that defines services and checks. It is safe for untrusted input.
 [[nodiscard]] result<definition_file> read_definition_file(std::string_view text, file_syntax syntax);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -6,7 +6,7 @@
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 bool item_writer::admits(const json::value& item) {
   if (!filter_) return true;
@@ -105,4 +105,4 @@ json::object check_json(std::string_view node, const catalog::registration* owne
           {"Type", kind == to_string(catalog::check_kind::external) ? "" : kind}};
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -7,7 +7,7 @@
 #include "muster/grid/services/nearness.hpp"
 
 /// The parts of which Consul's answers are made. Internal to this directory.
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 namespace json = boost::json;
 
@@ -34,7 +34,7 @@ class item_writer {
   std::string& next() { return text_.size() > 1 ? text_ += ',' : text_; }
 
   const std::optional<filter>& filter_;
-  const std::optional<config::machine_position>& origin_;
+  const std::optional<daemon::machine_position>& origin_;
   services::distance least_distance_{services::distance::elsewhere};
   std::vector<std::size_t> nearest_ends_;
   std::string text_;
@@ -60,4 +60,4 @@ struct node_ref {
 [[nodiscard]] json::object check_json(std::string_view node, const catalog::registration* owner,
                                       const catalog::service_check& check);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -6,7 +6,7 @@
 #include "muster/base/utf8.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 bool is_blank(const json::value& value) {
   if (const auto* members = value.if_object()) {
@@ -46,4 +46,4 @@ std::optional<duration> parse_go_duration(std::string_view text) {
   return total;
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -11,7 +11,7 @@
 #include "muster/grid/front_end/consul/bodies.hpp"
 
 /// Reads the JSON that Consul's clients send. Internal to this directory.
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 namespace json = boost::json;
 
@@ -118,4 +118,4 @@ class field_reader {
   std::map<std::string, const json::key_value_pair*> unread_;
 };
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

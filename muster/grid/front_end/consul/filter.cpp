@@ -8,7 +8,7 @@
 #include "muster/base/utf8.hpp"
 #include "muster/grid/front_end/consul/filter_syntax.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 /// The fields that are maps with user-defined keys. A filter may name a missing key in them without causing an error.
@@ -200,4 +200,4 @@ result<bool> filter::matches(const boost::json::value& entry) const {
   return evaluate_filter(*root_, {/*name=*/{}, entry});
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -7,7 +7,7 @@
 #include <utility>
 #include "muster/base/result.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 struct filter_expression;
 
@@ -43,4 +43,4 @@ class filter {
   std::shared_ptr<const filter_expression> root_;
 };
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

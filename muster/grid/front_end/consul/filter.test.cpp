@@ -6,7 +6,7 @@
 #include <initializer_list>
 #include <string>
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 constexpr std::string_view filtered_entry = R"({
@@ -160,4 +160,4 @@ TEST(filter, length_nesting_and_patterns_have_limits) {
 }
 
 }  // namespace
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -10,7 +10,7 @@
 #include "muster/base/utf8.hpp"
 #include "muster/grid/front_end/consul/filter.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 template <typename Number, typename... Base>
@@ -322,4 +322,4 @@ result<filter_expression> parse_filter_expression(std::string_view text) {
   return filter_parser{text}.read_all();
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

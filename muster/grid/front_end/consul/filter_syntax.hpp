@@ -13,7 +13,7 @@ class RE2;  // NOLINT(readability-identifier-naming)
 }
 
 /// The syntax tree of a filter expression, and its parser.
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 /// A literal in a filter: its text, and its value as a number and as a boolean if it can be read that way.
 struct filter_literal {
@@ -48,4 +48,4 @@ struct filter_expression {
 /// Parses a filter into its tree. Fails with `invalid_argument` for bad syntax, or if a limit of `filter` is exceeded.
 [[nodiscard]] result<filter_expression> parse_filter_expression(std::string_view text);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -12,7 +12,7 @@
 #include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 namespace json = boost::json;
@@ -245,4 +245,4 @@ result<json::value> parse_hcl(std::string_view text) {
   return plain ? plain : parsed;
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

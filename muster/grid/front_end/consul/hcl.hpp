@@ -5,7 +5,7 @@
 #include <string_view>
 #include "muster/base/result.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 inline constexpr std::size_t hcl_nesting_max = 32;
 
@@ -13,4 +13,4 @@ inline constexpr std::size_t hcl_nesting_max = 32;
 /// blocks of a name that is repeated become a list. It is safe for untrusted input, and an error names its line.
 [[nodiscard]] result<boost::json::value> parse_hcl(std::string_view text);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

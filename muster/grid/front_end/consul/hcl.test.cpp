@@ -5,7 +5,7 @@
 #include <boost/json/serialize.hpp>
 #include <string>
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 std::string json_of_hcl(std::string_view text) {
@@ -51,4 +51,4 @@ TEST(hcl, an_error_names_its_line) {
 }
 
 }  // namespace
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

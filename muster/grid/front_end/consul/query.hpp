@@ -11,7 +11,7 @@
 #include "muster/grid/front_end/consul/filter.hpp"
 #include "muster/grid/services/snapshot.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 /// Identifies the replica or agent that answers a query.
 struct identity {
@@ -42,7 +42,7 @@ struct reading {
   const identity& self;
   const selection& wanted;
   const std::optional<consul::filter>& filter;
-  std::optional<config::machine_position> origin{};  ///< the position of the node `wanted.near`
+  std::optional<daemon::machine_position> origin{};  ///< the position of the node `wanted.near`
 };
 
 struct written {
@@ -74,4 +74,4 @@ struct query {
   bool wakes{false};  ///< start an idle on-demand service, and wait up to `wait` for it
 };
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -6,7 +6,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 constexpr std::size_t cache_bytes_max = std::size_t{96} << 20U;
@@ -61,8 +61,9 @@ void query_table::follow(const state_pointer& state, instant now) {
   }
   if (waiters_.empty() || previous->services.index == state->services.index) return;
   has_pending_change_ = true;
-  observation::for_each_changed(previous->services.by_name, state->services.by_name,
-                                [this](std::string_view name, const auto*) { this->wake(std::string{name}); });
+  deployment::observation::for_each_changed(
+      previous->services.by_name, state->services.by_name,
+      [this](std::string_view name, const auto*) { this->wake(std::string{name}); });
 }
 
 void query_table::wake(const std::string& service) {
@@ -90,11 +91,11 @@ std::uint64_t query_table::index_of(const query& asked) const {
   return asked.scope == index_scope::catalog ? view.catalog_index : view.index;
 }
 
-std::optional<config::machine_position> query_table::origin_of(const std::string& near) const {
+std::optional<daemon::machine_position> query_table::origin_of(const std::string& near) const {
   if (near.empty()) return std::nullopt;
   const auto* host = near == own_node ? state_->local.host.get() : state_->services.find_host(near);
-  if (host != nullptr) return config::machine_position{host->name, host->address, config::zone_in(host->meta)};
-  return config::machine_position{.name = near, .address = near == own_node ? self_.address : near};
+  if (host != nullptr) return daemon::machine_position{host->name, host->address, daemon::zone_in(host->meta)};
+  return daemon::machine_position{.name = near, .address = near == own_node ? self_.address : near};
 }
 
 bool query_table::is_known(const query& asked) {
@@ -137,4 +138,4 @@ result<query_table::answer> query_table::answer_to(const query& asked) {
   return answer{cached.body.next(), cached.index, cached.status, knows_master, cached.header};
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

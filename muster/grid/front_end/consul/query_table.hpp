@@ -13,7 +13,7 @@
 #include "muster/grid/front_end/consul/query.hpp"
 #include "muster/grid/front_end/consul/rotating_body.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 /// Answers reads, and holds blocking queries until their index changes. Answers are cached for up to a minute, and
 /// shared by all callers. Owned by one strand.
@@ -55,14 +55,14 @@ class query_table {
     std::uint64_t index{0};
     unsigned status{200};
     decltype(written::header) header{};
-    std::optional<config::machine_position> origin{};
+    std::optional<daemon::machine_position> origin{};
   };
 
   void follow(const state_pointer& state, instant now);
   void wake(const std::string& service);
   waiter take(waiter_id id);
   [[nodiscard]] std::uint64_t index_of(const query& asked) const;
-  [[nodiscard]] std::optional<config::machine_position> origin_of(const std::string& near) const;
+  [[nodiscard]] std::optional<daemon::machine_position> origin_of(const std::string& near) const;
   /// Whether the query's index or hash shows that the caller already has the current answer.
   [[nodiscard]] bool is_known(const query& asked);
   [[nodiscard]] result<answer> answer_to(const query& asked);
@@ -85,4 +85,4 @@ class query_table {
   instant cache_expires_at_{};
 };
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

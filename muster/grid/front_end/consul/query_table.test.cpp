@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 /// The integration tests of Consul's interface have the answers and the blocking queries.
@@ -26,4 +26,4 @@ TEST(query_table, memory_does_not_grow_with_ever_new_names) {
 }
 
 }  // namespace
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

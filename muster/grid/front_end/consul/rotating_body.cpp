@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 rotating_body::rotating_body(std::string text, std::vector<std::size_t> nearest_ends, std::size_t seed)
     : text_{std::make_shared<const std::string>(std::move(text))}, ends_{std::move(nearest_ends)}, seed_{seed} {
@@ -28,4 +28,4 @@ std::shared_ptr<const std::string> rotating_body::next() {
   return rotated;
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 /// A response body whose nearest items appear in a rotated order on each use. This spreads the load, because callers
 /// take the first item of a list that is sorted by distance.
@@ -27,4 +27,4 @@ class rotating_body {
   std::size_t turn_{0};
 };
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -13,7 +13,7 @@
 #include "muster/grid/front_end/consul/bodies.hpp"
 #include "muster/grid/services/edits.hpp"
 
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 namespace {
 
 using catalog::health;
@@ -306,4 +306,4 @@ api::response as_plain_text(api::response answer) {
   return answer;
 }
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

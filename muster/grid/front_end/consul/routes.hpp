@@ -9,7 +9,7 @@
 #include "muster/grid/front_end/consul/query.hpp"
 
 /// The part of Consul's HTTP interface that is service discovery (docs/reference/consul.md).
-namespace muster::consul {
+namespace muster::grid::front_end::consul {
 
 inline constexpr std::string_view path_prefix = "/v1/";
 
@@ -41,4 +41,4 @@ struct routed_request {
 /// Turns an error into Consul's form, which is plain text.
 [[nodiscard]] api::response as_plain_text(api::response answer);
 
-}  // namespace muster::consul
+}  // namespace muster::grid::front_end::consul

@@ -9,7 +9,7 @@
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 bool is_host_name(std::string_view name) {
@@ -86,7 +86,7 @@ bool is_callable(const services::instance& one) {
 /// Returns nullopt if `name` does not select the instance. Only the instances of the lowest rank are listed. If the
 /// name asks for the nearest ones, those with the status `warning` count only if none is passing.
 std::optional<record_sources::rank> rank_of(const services::instance& one, const zone_name& name,
-                                            const record_sources& sources, const config::service_settings& settings) {
+                                            const record_sources& sources, const daemon::service_settings& settings) {
   if (!is_callable(one) || !one.has_tags(sources.tags) || !port_for(name, one)) return std::nullopt;
   if (!name.wants_nearest) return record_sources::rank{};
   return record_sources::rank{one.verdict.status, distance_between(settings.position, one)};
@@ -104,7 +104,7 @@ std::optional<record> record_of(const services::instance& one, const zone_name& 
 }
 
 void add_service(record_set& records, record_sources& sources, const zone_name& name, record_type type,
-                 const services::view& view, const config::service_settings& settings) {
+                 const services::view& view, const daemon::service_settings& settings) {
   if (auto [service, tags] = choose_service(name.prefix, view); service != nullptr) {
     sources = {service->instances, std::move(tags)};
   }
@@ -136,7 +136,7 @@ void add_service(record_set& records, record_sources& sources, const zone_name& 
 /// or after the change, because aliases, more distant instances or another response code then take their place.
 std::optional<bool> follow_service(std::vector<record>& answers, record_sources& sources, const zone_name& name,
                                    record_type type, const services::view& view,
-                                   const config::service_settings& settings) {
+                                   const daemon::service_settings& settings) {
   constexpr std::size_t steps_max = 256;  // each step moves the records behind it
   if (sources.listed == 0) return std::nullopt;
   const auto choice = choose_service(name.prefix, view);
@@ -150,11 +150,11 @@ std::optional<bool> follow_service(std::vector<record>& answers, record_sources&
     if (own) sources.listed += step;
     if (own && matches(*own, type)) steps[*own] += step;
   };
-  observation::for_each_difference(sources.instances, choice.service->instances,
-                                   [&](const auto* before, const auto* after) {
-                                     count(before, -1);
-                                     count(after, 1);
-                                   });
+  deployment::observation::for_each_difference(sources.instances, choice.service->instances,
+                                               [&](const auto* before, const auto* after) {
+                                                 count(before, -1);
+                                                 count(after, 1);
+                                               });
   sources.instances = choice.service->instances;
   std::erase_if(steps, [](const auto& entry) { return entry.second == 0; });
   if (has_nearer || sources.listed == 0 || steps.size() > steps_max) return std::nullopt;
@@ -179,7 +179,7 @@ void add_node(record_set& records, const zone_name& name, const services::view& 
 /// Answers a reverse lookup with the nodes that have this address, or else with the services that have an instance
 /// there. Muster owns no reverse zone, so it refuses an address that it does not know.
 reply names_of_address(const config::ip_address& address, const services::view& view,
-                       const config::service_settings& settings) {
+                       const daemon::service_settings& settings) {
   record_set records{record_type::ptr};
   const auto add = [&](std::string_view name, std::string_view branch) {
     const auto target = fmt::format("{}.{}.{}.{}", name, branch, settings.datacenter, settings.dns.domain);
@@ -201,7 +201,7 @@ reply names_of_address(const config::ip_address& address, const services::view& 
 }
 
 reply content_of(record_sources& sources, const zone_name& name, record_type type, const services::view& view,
-                 const config::service_settings& settings) {
+                 const daemon::service_settings& settings) {
   using kind = zone_name::kind;
   record_set records{type};
   switch (name.meaning) {
@@ -226,11 +226,11 @@ reply content_of(record_sources& sources, const zone_name& name, record_type typ
 }  // namespace
 
 bool update_content(reply& content, record_sources& sources, const zone_name& name, record_type type,
-                    const services::view& view, const config::service_settings& settings) {
+                    const services::view& view, const daemon::service_settings& settings) {
   if (const auto changed = follow_service(content.answers, sources, name, type, view, settings)) return *changed;
   sources = {};
   const auto before = std::exchange(content, content_of(sources, name, type, view, settings));
   return content != before;
 }
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

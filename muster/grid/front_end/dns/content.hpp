@@ -8,7 +8,7 @@
 #include "muster/grid/front_end/dns/zone.hpp"
 #include "muster/grid/services/nearness.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 
 /// The instances from which the records of a service's name were built. With these, a change of the service costs only
 /// the records that it touches.
@@ -28,6 +28,6 @@ struct record_sources {
 /// Except for CNAME records, the records are sorted by a hash, so their order looks random, is the same on all
 /// replicas, and hardly changes when an instance comes or goes.
 [[nodiscard]] bool update_content(reply& content, record_sources& sources, const zone_name& name, record_type type,
-                                  const services::view& view, const config::service_settings& settings);
+                                  const services::view& view, const daemon::service_settings& settings);
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

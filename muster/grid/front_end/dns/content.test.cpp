@@ -5,7 +5,7 @@
 #include "muster/base/prng.hpp"
 #include "muster/grid/services/view_editor.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 using catalog::health;
@@ -35,7 +35,7 @@ class changing_service : public ::testing::Test {
   }
 
   services::view_editor editor_{/*wall_clock_ms=*/0};
-  config::service_settings settings_;
+  daemon::service_settings settings_;
 };
 
 TEST_F(changing_service, does_not_get_all_its_records_rebuilt_for_one_instance) {
@@ -81,4 +81,4 @@ TEST_F(changing_service, has_the_same_records_as_if_they_were_rebuilt) {
 }
 
 }  // namespace
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

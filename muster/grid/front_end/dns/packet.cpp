@@ -15,7 +15,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/front_end/dns/zone.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 using packet_pointer = std::unique_ptr<ldns_pkt, decltype(&ldns_pkt_free)>;
@@ -219,4 +219,4 @@ bytes write_reply(const question& asked, const reply& content, const reply_limit
 
 std::size_t answer_count(byte_view message) { return LDNS_ANCOUNT(message.data()); }
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

@@ -11,7 +11,7 @@
 #include "muster/config/ip_network.hpp"
 
 /// Reads and writes DNS messages with the library ldns.
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 
 enum class record_type : std::uint16_t { a = 1, ns = 2, cname = 5, soa = 6, ptr = 12, aaaa = 28, srv = 33, any = 255 };
 enum class response_code : std::uint8_t {
@@ -86,4 +86,4 @@ struct reply_limits {
 /// Returns the number of answer records. `message` must be at least `header_bytes` long.
 [[nodiscard]] std::size_t answer_count(byte_view message);
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <functional>
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 constexpr std::size_t stream_bytes_max = 65'535;
@@ -229,4 +229,4 @@ std::size_t responder::first_for_sender(kept_reply& kept, const config::ip_addre
   return entry->second / queries_per_step;
 }
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

@@ -17,7 +17,7 @@
 #include "muster/grid/front_end/dns/zone.hpp"
 #include "muster/grid/services/wake.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 
 enum class carrier : std::uint8_t { udp, tcp };
 
@@ -26,7 +26,7 @@ struct lookups {
   std::set<std::string> services{};
   std::set<std::string> nodes{};
   /// Idle on-demand services. The answer has no instance until one of them has started.
-  std::set<muster::services::wake_request> asleep{};
+  std::set<services::wake_request> asleep{};
 
   friend bool operator==(const lookups&, const lookups&) = default;
 };
@@ -43,7 +43,7 @@ struct lookups {
 /// It caches replies, and detects stale ones by a service's `index` and the view's `catalog_index`.
 class responder {
  public:
-  responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
+  responder(daemon::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
 
   /// Returns the reply to a query. `view` is null if the replica or agent has no data to answer from, which gives
   /// SERVFAIL. Returns no bytes if the input is not a query. It is safe for untrusted input.
@@ -100,7 +100,7 @@ class responder {
                                      const services::view& view);
   [[nodiscard]] std::size_t first_for_sender(kept_reply& kept, const config::ip_address& sender);
 
-  config::service_settings settings_;
+  daemon::service_settings settings_;
   prng random_;
   std::unordered_map<std::string, kept_reply> kept_;
   std::unordered_map<std::string, kept_query> queries_;
@@ -109,4 +109,4 @@ class responder {
   std::size_t written_bytes_{0};  ///< an estimate of the bytes cached since both maps were last cleared
 };
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

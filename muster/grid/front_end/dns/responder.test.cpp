@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <sstream>
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 /// tests/integration/test_dns.py has the answers. These tests are about an agent's view, with only some services.
@@ -114,4 +114,4 @@ TEST_F(partial_view, a_server_failure_repeats_the_id_and_the_question) {
 }
 
 }  // namespace
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

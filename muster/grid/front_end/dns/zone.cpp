@@ -5,7 +5,7 @@
 #include <optional>
 #include "muster/base/ascii.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 /// Removes the last labels if they are `suffix`.
@@ -37,7 +37,7 @@ bool has_names_below(std::string_view parent, const catalog::named_map<Value>& n
 
 }  // namespace
 
-zone_name interpret(std::string_view name, const config::service_settings& settings) {
+zone_name interpret(std::string_view name, const daemon::service_settings& settings) {
   using enum zone_name::kind;
   const auto lowered = in_lower_case(name);
   std::string_view rest = lowered;
@@ -129,4 +129,4 @@ byte_view short_form(const config::ip_address& address) {
   return byte_view{address.octets}.last(address.is_version_4() ? 4 : 16);
 }
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

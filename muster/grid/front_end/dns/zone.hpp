@@ -8,8 +8,8 @@
 #include "muster/grid/daemon/settings/service_settings.hpp"
 #include "muster/grid/services/view.hpp"
 
-/// What the names of Muster's zones mean (docs/reference/dns.md).
-namespace muster::dns {
+/// What the names of Muster's zones mean (docs/guide/services.md#dns).
+namespace muster::grid::front_end::dns {
 
 /// The label of the name server, as in `ns.consul`.
 inline constexpr std::string_view name_server_label = "ns";
@@ -35,7 +35,7 @@ struct zone_name {
 };
 
 /// Determines what a DNS name refers to. `name` must not have a trailing dot.
-[[nodiscard]] zone_name interpret(std::string_view name, const config::service_settings& settings);
+[[nodiscard]] zone_name interpret(std::string_view name, const daemon::service_settings& settings);
 
 /// Reads a name below `in-addr.arpa` or `ip6.arpa`. Returns nothing unless it stands for one whole address.
 [[nodiscard]] std::optional<zone_name> interpret_reverse(std::string_view name);
@@ -69,4 +69,4 @@ struct service_choice {
 /// Returns the 4 bytes of an IPv4 address, or the 16 bytes of an IPv6 address.
 [[nodiscard]] byte_view short_form(const config::ip_address& address);
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

@@ -13,7 +13,7 @@
 #include "muster/grid/ice/admin/administration.test.hpp"
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using IceGrid::DeploymentException;
@@ -307,4 +307,4 @@ TEST(admin_of_a_slave, refuses_changes_and_describes_itself) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

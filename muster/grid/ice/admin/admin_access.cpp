@@ -7,7 +7,7 @@
 #include "muster/grid/ice/admin/file_iterator.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::size_t iterators_max = 256;
@@ -28,7 +28,7 @@ admin_access::admin_access(std::shared_ptr<session_host> host, const registry::r
 
 std::shared_ptr<Ice::ObjectPrx> admin_access::proxy_of(const Ice::Identity& id) const {
   const auto proxy = adapter_->createProxy(id);
-  return owner_.certificate.empty() ? proxy : with_secure_endpoints_only(proxy);
+  return owner_.certificate.empty() ? proxy : muster::ice::with_secure_endpoints_only(proxy);
 }
 
 std::shared_ptr<Ice::ObjectPrx> admin_access::admin_of(const registry::process_name& process) const {
@@ -37,7 +37,7 @@ std::shared_ptr<Ice::ObjectPrx> admin_access::admin_of(const registry::process_n
 
 std::shared_ptr<Ice::ObjectPrx> admin_access::callback_template() {
   if (!owner_.connection) return nullptr;
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (is_closed_) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
   if (!callback_router_) {
     callback_router_ = std::make_shared<callback_router>(owner_.connection, host_->connections());
@@ -47,10 +47,10 @@ std::shared_ptr<Ice::ObjectPrx> admin_access::callback_template() {
   return host_->server_adapter()->createProxy({"callback", callback_category_});
 }
 
-void admin_access::open_file(const registry::process_name& process, const node_protocol::file_read& request,
+void admin_access::open_file(const registry::process_name& process, const node::protocol::file_read& request,
                              file_reply response, session_host::exception_callback exception) {
   auto on_found = [self = shared_from_this(), process, request, response = std::move(response),
-                   exception](const node_protocol::file_chunk& chunk) {
+                   exception](const node::protocol::file_chunk& chunk) {
     try {
       const auto id = self->add_iterator(process, {request.kind, request.log, chunk.next});
       response(Ice::uncheckedCast<IceGrid::FileIteratorPrx>(self->proxy_of(id)));
@@ -61,11 +61,11 @@ void admin_access::open_file(const registry::process_name& process, const node_p
   host_->administration().read_file(process, request, reply_callback(std::move(on_found), std::move(exception)));
 }
 
-Ice::Identity admin_access::add_iterator(const registry::process_name& process, node_protocol::file_read first_read) {
+Ice::Identity admin_access::add_iterator(const registry::process_name& process, node::protocol::file_read first_read) {
   Ice::Identity id{Ice::generateUUID(), category_};
   const auto iterator = std::make_shared<file_iterator>(host_, process, std::move(first_read),
                                                         [self = shared_from_this(), id] { self->remove_iterator(id); });
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (is_closed_) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
   if (iterators_.size() == iterators_max) {
     throw IceGrid::FileNotAvailableException{fmt::format(
@@ -78,13 +78,13 @@ Ice::Identity admin_access::add_iterator(const registry::process_name& process, 
 }
 
 void admin_access::remove_iterator(const Ice::Identity& id) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (iterators_.erase(id) != 0) adapter_->remove(id);
 }
 
 void admin_access::close() {
   host_->router().remove_session(owner_, session_);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   is_closed_ = true;
   // At the registry's shutdown, do not wait for a client that leaves callbacks unanswered: abort its connection.
   if (callback_router_ && adapter_->isDeactivated()) callback_router_->abandon();
@@ -96,4 +96,4 @@ void admin_access::close() {
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -2,14 +2,14 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/admin/callback_router.hpp"
 #include "muster/grid/ice/admin/session_host.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// One administrative session's access to servers, nodes and replicas: the session can call their `Ice.Admin` objects
 /// through the `admin_router`, receive their callbacks, and read their files. `close` ends this access. Any thread may
@@ -32,28 +32,29 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
   /// Responds with an iterator that begins `request.last_lines` lines before the end of the file.
-  void open_file(const registry::process_name& process, const node_protocol::file_read& request, file_reply response,
+  void open_file(const registry::process_name& process, const node::protocol::file_read& request, file_reply response,
                  session_host::exception_callback exception);
   void close();
 
  private:
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const Ice::Identity& id) const;
   /// Adds a new iterator to the object adapter. On failure it throws the exception that the remote caller should get.
-  [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node_protocol::file_read first_read);
+  [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node::protocol::file_read first_read);
   void remove_iterator(const Ice::Identity& id);
 
   const std::shared_ptr<session_host> host_;
-  const session::session_id session_;
+  const registry::session::session_id session_;
   const session_owner owner_;
   const Ice::ObjectAdapterPtr adapter_;
   const std::string category_;
   const owned_object::request_callback on_request_;
 
-  std::mutex mutex_;
-  bool is_closed_{false};
-  std::string callback_category_;
-  std::shared_ptr<callback_router> callback_router_;  ///< null until `callback_template` is called
-  std::set<Ice::Identity> iterators_;
+  checked_mutex mutex_;
+  bool is_closed_ MUSTER_GUARDED_BY(mutex_){false};
+  std::string callback_category_ MUSTER_GUARDED_BY(mutex_);
+  /// Null until `callback_template` is called.
+  std::shared_ptr<callback_router> callback_router_ MUSTER_GUARDED_BY(mutex_);
+  std::set<Ice::Identity> iterators_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/reply_size.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 // Replies to `getAdapterInfo` with `entries`. Runs on the background thread, because a replica group may have very many
@@ -20,11 +20,11 @@ void answer_adapters(const session_host& host, const std::vector<locator::adapte
   for (const auto& entry : entries) {
     reply_bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
   }
-  log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);
+  muster::ice::log_if_large_reply(host.communicator(), "getAdapterInfo", reply_bytes);
   IceGrid::AdapterInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) {
-    const auto proxy = to_proxy(host.communicator(), entry.proxy);
+    const auto proxy = muster::ice::to_proxy(host.communicator(), entry.proxy);
     infos.push_back({std::string{entry.id}, proxy ? *proxy : nullptr, std::string{entry.replica_group}});
   }
   response(infos);
@@ -36,7 +36,7 @@ void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterIn
                                         exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, id = std::move(id), response = std::move(response), exception] {
-        const auto state = host->service().current();
+        const auto state = host->runtime().current();
         if (const auto entries = locator::find_adapter_entries(state->view, id)) {
           answer_adapters(*host, *entries, response);
         } else {
@@ -55,11 +55,11 @@ void admin_servant::getAllAdapterIdsAsync(reply<Ice::StringSeq> response, except
                                           const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response)] {
-        const auto state = host->service().current();
+        const auto state = host->runtime().current();
         const auto ids = locator::list_adapter_ids(state->view);
         answer_names(*host, {ids.begin(), ids.end()}, "getAllAdapterIds", response);
       },
       exception);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/ice/base/reply_size.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 template <typename Description>
@@ -28,7 +28,7 @@ std::size_t size_of_reply(const Description& description) {
 template <typename Description>
 void answer_description(const session_host& host, const Description& description, std::string_view operation,
                         const admin_servant::reply<Description>& response) {
-  log_if_large_reply(host.communicator(), operation, size_of_reply(description));
+  muster::ice::log_if_large_reply(host.communicator(), operation, size_of_reply(description));
   response(description);
 }
 
@@ -45,7 +45,7 @@ registry::update_policy policy_of(const Ice::Current& current, registry::restart
   const auto wait = current.ctx.find(request_context::wait);
   policy.waits = wait != current.ctx.end();
   if (!policy.waits || wait->second.empty()) return policy;
-  const auto delay = api::parse_delay(wait->second);
+  const auto delay = front_end::api::parse_delay(wait->second);
   if (!delay) throw IceGrid::DeploymentException{delay.error().message};
   policy.rolling_delay = *delay;
   return policy;
@@ -85,7 +85,8 @@ void admin_servant::updateApplicationWithoutRestartAsync(IceGrid::ApplicationUpd
 
 void admin_servant::removeApplicationAsync(std::string name, done response, exception_callback exception,
                                            const Ice::Current&) {
-  administration().remove_application(session_, name, reply_callback(std::move(response), std::move(exception)));
+  administration().remove_application(session_, name, /*policy=*/{},
+                                      reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::instantiateServerAsync(std::string application, std::string node,
@@ -141,4 +142,4 @@ void admin_servant::getAllApplicationNamesAsync(reply<Ice::StringSeq> response, 
   answer_names(*host_, names, "getAllApplicationNames", response);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/ice/admin/administration.test.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using IceGrid::ApplicationNotExistException;
@@ -19,7 +19,7 @@ class admin_applications : public ::testing::Test {
   administered_replica master_;
   administrator joe_{master_};
   std::shared_ptr<IceGrid::AdminPrx> admin_{joe_.admin()};
-  const IceGrid::ApplicationDescriptor app_ = descriptor::sample::application("app");
+  const IceGrid::ApplicationDescriptor app_ = catalog::descriptor::sample::application("app");
 };
 
 TEST_F(admin_applications, can_be_added_patched_and_read_back) {
@@ -40,7 +40,7 @@ TEST_F(admin_applications, can_be_added_patched_and_read_back) {
 }
 
 TEST_F(admin_applications, are_returned_with_the_derived_descriptor_classes_that_they_were_added_with) {
-  const auto rich = descriptor::sample::rich_application("rich");
+  const auto rich = catalog::descriptor::sample::rich_application("rich");
   admin_->addApplication(rich);
   const auto returned_app = admin_->getApplicationInfo("rich").descriptor;
   EXPECT_EQ(returned_app.serverTemplates.size(), rich.serverTemplates.size());
@@ -102,10 +102,10 @@ TEST_F(admin_applications, that_are_invalid_are_refused_with_a_reason_and_change
   EXPECT_EQ(refusal_of(app_), "application `app' already exists");
   IceGrid::ApplicationDescriptor nameless;
   EXPECT_EQ(refusal_of(nameless), "invalid application: empty name");
-  auto same_server = descriptor::sample::application("two");
+  auto same_server = catalog::descriptor::sample::application("two");
   same_server.nodes["node1"].servers[0]->id = "app-server1";
   EXPECT_THAT(refusal_of(same_server), HasSubstr("server `app-server1' is already registered by application `app'"));
-  auto no_group = descriptor::sample::application("two");
+  auto no_group = catalog::descriptor::sample::application("two");
   no_group.nodes["node1"].servers[0]->adapters[0].replicaGroupId = "NOPE";
   EXPECT_THAT(refusal_of(no_group), HasSubstr("couldn't find replica group `NOPE'"));
   auto with_unknown_group = no_group;
@@ -197,7 +197,7 @@ TEST_F(admin_applications, have_no_default_templates_unless_a_file_is_configured
 }
 
 TEST_F(admin_applications, refuse_an_unknown_template_and_a_second_instance_with_the_same_id) {
-  admin_->addApplication(descriptor::sample::rich_application("rich"));
+  admin_->addApplication(catalog::descriptor::sample::rich_application("rich"));
   const IceGrid::ServerInstanceDescriptor instance{"Template", {{"index", "8"}}, {}, {}};
   auto first = admin_->instantiateServerAsync("rich", "node1", instance);
   auto second = admin_->instantiateServerAsync("rich", "node1", instance);
@@ -212,4 +212,4 @@ TEST_F(admin_applications, refuse_an_unknown_template_and_a_second_instance_with
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

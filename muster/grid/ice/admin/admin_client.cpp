@@ -18,7 +18,7 @@
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr int admin_request_timeout_ms = 30'000;
@@ -33,13 +33,13 @@ error admin_call_error() {
   } catch (const IceGrid::ApplicationNotExistException& exception) {
     return {errc::not_found, fmt::format("the registry has no application '{}'", exception.name)};
   } catch (const IceGrid::DeploymentException& exception) {
-    return {errc::conflict, to_one_line(exception.reason)};
+    return {errc::conflict, muster::ice::to_one_line(exception.reason)};
   } catch (const IceGrid::AccessDeniedException& exception) {
     return {errc::locked,
             fmt::format("the session of '{}' holds the registry's update lock; try again when it has finished",
                         exception.lockUserId)};
   } catch (const Ice::Exception&) {
-    return to_error(std::current_exception());
+    return muster::ice::to_error(std::current_exception());
   }
 }
 
@@ -214,7 +214,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
                     ? "IceSSL.CertFile"
                     : "IceGridAdmin.Username and IceGridAdmin.Password, which --username and -p/--password set");
   } catch (const Ice::Exception&) {
-    return fail(to_error(std::current_exception()));
+    return fail(muster::ice::to_error(std::current_exception()));
   }
 }
 
@@ -284,11 +284,12 @@ result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor
   });
 }
 
-result<api::response> admin_client::call(const api::request& asked) const {
-  const int timeout_ms = asked.method != "GET" && api::waits_for_servers(asked.target) ? -1 : deployment_timeout_ms;
+result<front_end::api::response> admin_client::call(const front_end::api::request& asked) const {
+  const int timeout_ms =
+      asked.method != "GET" && front_end::api::waits_for_servers(asked.target) ? -1 : deployment_timeout_ms;
   const auto facet = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
   try {
-    api::response answer;
+    front_end::api::response answer;
     answer.status = static_cast<unsigned>(facet->call(asked.method, asked.target, asked.body, answer.body));
     return answer;
   } catch (const Ice::FacetNotExistException&) {
@@ -299,7 +300,8 @@ result<api::response> admin_client::call(const api::request& asked) const {
     return fail(errc::unavailable, "the session with the registry has ended; run the command again");
   } catch (const Ice::Exception&) {
     abort();
-    return fail(errc::outcome_unknown, "the registry has not answered: {}", to_text(std::current_exception()));
+    return fail(errc::outcome_unknown, "the registry has not answered: {}",
+                muster::ice::to_text(std::current_exception()));
   }
 }
 
@@ -317,4 +319,4 @@ result<void> admin_client::remove(const std::string& name) const {
   return request_change(*admin_, /*may_wait=*/false, [&](IceGrid::AdminPrx& admin) { admin.removeApplication(name); });
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -12,7 +12,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/front_end/api/routes.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// The client's end of an administrative session with a registry, Muster's or IceGrid's. The destructor ends the
 /// session. All calls block, so do not make them on a thread that must stay responsive. Each has a timeout, except as
@@ -91,7 +91,7 @@ class admin_client {
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
   /// Sends an API request through the session. Fails with `incompatible` if the registry is IceGrid.
-  [[nodiscard]] result<api::response> call(const api::request& asked) const;
+  [[nodiscard]] result<front_end::api::response> call(const front_end::api::request& asked) const;
 
   /// Whether the replica shows within the timeout that it can work. One whose disk hangs does not.
   [[nodiscard]] bool works(duration timeout) const;
@@ -108,4 +108,4 @@ class admin_client {
   Ice::ConnectionPtr connection_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 std::exception_ptr to_deployment_exception(const error& cause) {
   return std::make_exception_ptr(IceGrid::DeploymentException{cause.message});
@@ -46,12 +46,12 @@ std::string to_denial_text(const std::exception_ptr& exception) {
   try {
     std::rethrow_exception(exception);
   } catch (const IceGrid::PermissionDeniedException& denial) {
-    return to_one_line(denial.reason);
+    return muster::ice::to_one_line(denial.reason);
   } catch (const Glacier2::CannotCreateSessionException& denial) {
-    return to_one_line(denial.reason);
+    return muster::ice::to_one_line(denial.reason);
   } catch (...) {
-    return to_text(exception);
+    return muster::ice::to_text(exception);
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

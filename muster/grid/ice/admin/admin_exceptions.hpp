@@ -8,7 +8,7 @@
 
 #include "muster/grid/registry/state/admin_result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// An `IceGrid::DeploymentException` with the error's message. `IceGrid::Admin` throws it for failures that have no
 /// exception of their own.
@@ -46,4 +46,4 @@ template <typename Select, typename Response>
 /// the exception. For any other exception, returns `to_text(exception)`.
 [[nodiscard]] std::string to_denial_text(const std::exception_ptr& exception);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

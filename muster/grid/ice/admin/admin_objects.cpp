@@ -10,11 +10,11 @@
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/reply_size.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 IceGrid::ObjectInfo to_info(const Ice::CommunicatorPtr& communicator, const locator::object_entry& entry) {
-  const auto proxy = to_proxy(communicator, entry.proxy);
+  const auto proxy = muster::ice::to_proxy(communicator, entry.proxy);
   return {proxy ? *proxy : nullptr, std::string{entry.type}};
 }
 
@@ -25,7 +25,7 @@ void answer_objects(const session_host& host, const std::vector<locator::object_
   std::size_t reply_bytes = 0;
   // Estimate the reply's size. The 5 bytes cover the size prefix of `type`.
   for (const auto& entry : entries) reply_bytes += entry.proxy.size() + entry.type.size() + 5;
-  log_if_large_reply(host.communicator(), operation, reply_bytes);
+  muster::ice::log_if_large_reply(host.communicator(), operation, reply_bytes);
   IceGrid::ObjectInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) infos.push_back(to_info(host.communicator(), entry));
@@ -80,7 +80,7 @@ void admin_servant::getObjectInfosByTypeAsync(std::string type, reply<IceGrid::O
                                               exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, type = std::move(type), response = std::move(response)] {
-        const auto state = host->service().current();
+        const auto state = host->runtime().current();
         answer_objects(*host, locator::list_objects_of_type(state->view, type), "getObjectInfosByType", response);
       },
       exception);
@@ -90,11 +90,11 @@ void admin_servant::getAllObjectInfosAsync(std::string expression, reply<IceGrid
                                            exception_callback exception, const Ice::Current&) const {
   in_background(
       [host = host_, expression = std::move(expression), response = std::move(response)] {
-        const auto state = host->service().current();
+        const auto state = host->runtime().current();
         answer_objects(*host, locator::list_objects(state->view, locator::pattern{expression}), "getAllObjectInfos",
                        response);
       },
       exception);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 
 // The operations of `IceGrid::Admin` that concern replicas. They cover this replica, the master, and the slaves that
 // have caught up with the master. A slave learns about the other replicas from its master.
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 std::exception_ptr no_such_registry(const std::string& name) {
@@ -17,7 +17,7 @@ std::exception_ptr no_such_registry(const std::string& name) {
 
 /// Whether a replica of this name belongs to the grid, even if it is down.
 bool knows_replica(const registry::published_state& state, const std::string& name) {
-  const auto has_name = [&](const node_protocol::member& one) { return one.address.name == name; };
+  const auto has_name = [&](const node::protocol::member& one) { return one.address.name == name; };
   return state.replicas->find(name) != nullptr || (state.members && std::ranges::any_of(*state.members, has_name));
 }
 
@@ -60,13 +60,13 @@ void admin_servant::shutdownRegistryAsync(std::string name, done response, excep
                           name, state->master_name)}));
   }
   name = state->replica_meant_by(name);
-  host_->service().roles().shut_down(
+  host_->runtime().roles().shut_down(
       session_, name,
       [host = host_, name, response = std::move(response),
        exception = std::move(exception)](const result<void>& outcome) {
         if (outcome) {
           response();
-        } else if (host->service().current()->replicas->find(name) == nullptr) {
+        } else if (host->runtime().current()->replicas->find(name) == nullptr) {
           exception(no_such_registry(name));
         } else {
           // The replica exists, but only the master can shut it down.
@@ -93,7 +93,7 @@ void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, exc
 }
 
 void admin_servant::shutdownAsync(done response, exception_callback exception, const Ice::Current&) {
-  host_->service().roles().shut_down(
+  host_->runtime().roles().shut_down(
       session_, host_->settings().replica_name,
       [response = std::move(response), exception = std::move(exception)](const result<void>& outcome) {
         outcome ? response() : exception(to_deployment_exception(outcome.error()));
@@ -105,4 +105,4 @@ void admin_servant::getSliceChecksumsAsync(reply<Ice::SliceChecksumDict> respons
   response({});
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

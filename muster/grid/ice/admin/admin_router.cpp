@@ -3,7 +3,7 @@
 #include "muster/grid/ice/admin/facet_calls.hpp"
 #include "muster/ice/base/byte_range.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::size_t waiting_calls_max = 10'000;
@@ -27,7 +27,7 @@ void admin_router::waiting_calls::add(const Ice::Identity& target) {
         fmt::format("{} calls from this client or router to {} are already waiting for a reply; try again later", count,
                     targets)};
   };
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (total_ == waiting_calls_max) throw limit_exception(total_, "administrative objects");
   auto& target_count = count_by_target_[target];
   if (target_count == waiting_calls_per_target_max) {
@@ -38,7 +38,7 @@ void admin_router::waiting_calls::add(const Ice::Identity& target) {
 }
 
 void admin_router::waiting_calls::remove(const Ice::Identity& target) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (--count_by_target_.at(target) == 0) count_by_target_.erase(target);
   --total_;
 }
@@ -65,14 +65,14 @@ std::shared_ptr<admin_router> admin_router::serve(const servant_context& context
 }
 
 void admin_router::add_session(const session_owner& owner, const registry::requester& session) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   auto& entry = callers_[{owner.connection, owner.certificate}];
   if (!entry) entry = std::make_shared<caller>();
   entry->sessions.emplace(session.id, session);
 }
 
-void admin_router::remove_session(const session_owner& owner, session::session_id id) {
-  const std::lock_guard lock{mutex_};
+void admin_router::remove_session(const session_owner& owner, registry::session::session_id id) {
+  const mutex_guard lock{mutex_};
   const auto found = callers_.find({owner.connection, owner.certificate});
   if (found == callers_.end()) return;
   found->second->sessions.erase(id);
@@ -83,13 +83,14 @@ std::pair<std::shared_ptr<admin_router::caller>, registry::requester> admin_rout
     const Ice::Current& current) const {
   if (current.con) {
     const bool is_glacier2 = current.adapter.get() == glacier2_adapter_;
-    const auto key = is_glacier2 ? owner_key{nullptr, peer_certificate(current.con)} : owner_key{current.con, ""};
-    const std::lock_guard lock{mutex_};
+    const auto key =
+        is_glacier2 ? owner_key{nullptr, muster::ice::peer_certificate(current.con)} : owner_key{current.con, ""};
+    const mutex_guard lock{mutex_};
     if (const auto found = callers_.find(key); found != callers_.end()) {
       // Name the session only if the caller has just one, because a request does not say to which session it belongs.
       const auto& sessions = found->second->sessions;
       if (sessions.size() == 1) return {found->second, sessions.begin()->second};
-      return {found->second, registry::requester{.address = remote_address(current.con)}};
+      return {found->second, registry::requester{.address = muster::ice::remote_address(current.con)}};
     }
   }
   throw Ice::ObjectNotExistException{__FILE__, __LINE__};
@@ -106,14 +107,14 @@ void admin_router::ice_invokeAsync(byte_range parameters, std::function<void(boo
                    .with("operation", current.operation);
   auto answer = [log = settings_.trace.admin > 0 ? &log_ : nullptr, from = sender, target = current.id,
                  trace = std::move(trace), response = std::move(response),
-                 exception = std::move(exception)](const registry::admin_result<node_protocol::facet_reply>& outcome) {
+                 exception = std::move(exception)](const registry::admin_result<node::protocol::facet_reply>& outcome) {
     from->waiting.remove(target);
     if (log != nullptr) log->write(outcome ? trace : event{trace}.with("message", outcome.error().cause.message));
-    if (outcome) return response(outcome->is_ok, to_range(outcome->results));
+    if (outcome) return response(outcome->is_ok, muster::ice::to_range(outcome->results));
     exception(std::make_exception_ptr(Ice::ObjectNotExistException{__FILE__, __LINE__}));
   };
   administration_->call_facet(requester, {kind_by_category_.at(current.id.category), current.id.name},
-                              to_facet_call(to_view(parameters), current), std::move(answer));
+                              to_facet_call(muster::ice::to_view(parameters), current), std::move(answer));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -2,17 +2,17 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 
 #include <Ice/Ice.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/admin/owned_object.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
 #include "muster/grid/registry/admin/administration.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// The identity category under which a replica serves the `Ice.Admin` objects of servers, of nodes or of replicas.
 [[nodiscard]] std::string admin_category(const std::string& instance, registry::process_kind kind);
@@ -31,7 +31,7 @@ class admin_router final : public Ice::BlobjectArrayAsync {
 
   /// Lets `owner` send requests through this `admin_router`, until the owner's last session is removed.
   void add_session(const session_owner& owner, const registry::requester& session);
-  void remove_session(const session_owner& owner, session::session_id id);
+  void remove_session(const session_owner& owner, registry::session::session_id id);
 
   void ice_invokeAsync(byte_range parameters, std::function<void(bool, const byte_range&)> response,
                        std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
@@ -47,12 +47,12 @@ class admin_router final : public Ice::BlobjectArrayAsync {
     void remove(const Ice::Identity& target);
 
    private:
-    std::mutex mutex_;
-    std::map<Ice::Identity, std::size_t> count_by_target_;
-    std::size_t total_{0};
+    checked_mutex mutex_;
+    std::map<Ice::Identity, std::size_t> count_by_target_ MUSTER_GUARDED_BY(mutex_);
+    std::size_t total_ MUSTER_GUARDED_BY(mutex_){0};
   };
   struct caller {
-    std::map<session::session_id, registry::requester> sessions;  ///< guarded by `admin_router::mutex_`
+    std::map<registry::session::session_id, registry::requester> sessions;  ///< guarded by `admin_router::mutex_`
     waiting_calls waiting;
   };
   /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.
@@ -63,14 +63,14 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   /// `Ice::ObjectNotExistException` if the caller has no session.
   [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
 
-  const config::registry_settings& settings_;
+  const daemon::registry_settings& settings_;
   event_log& log_;
   const std::shared_ptr<registry::administration> administration_;
   const Ice::ObjectAdapter* const glacier2_adapter_;
   std::map<std::string, registry::process_kind> kind_by_category_;
 
-  mutable std::mutex mutex_;
-  std::map<owner_key, std::shared_ptr<caller>> callers_;
+  mutable checked_mutex mutex_;
+  std::map<owner_key, std::shared_ptr<caller>> callers_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/ice/base/reply_size.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 void admin_servant::answer_admin_proxy(const registry::process_name& process, const proxy_reply& response,
                                        const exception_callback& exception) const {
@@ -24,8 +24,8 @@ void admin_servant::answer_names(const session_host& host, const Ice::StringSeq&
                                  const reply<Ice::StringSeq>& response) {
   std::size_t reply_bytes = 0;
   for (const auto& name : names) reply_bytes += name.size() + (name.size() < 255 ? 1 : 5);  // with its size prefix
-  log_if_large_reply(host.communicator(), operation, reply_bytes);
+  muster::ice::log_if_large_reply(host.communicator(), operation, reply_bytes);
   response(names);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -9,7 +9,7 @@
 #include "muster/base/task.hpp"
 #include "muster/grid/ice/admin/session_servants.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Serves `IceGrid::Admin` to one session. It answers reads from the replica's latest snapshot
 /// (`registry::published_state`). It builds short answers on the dispatch thread, and long lists on the background
@@ -136,7 +136,7 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
                               const Ice::Current& current) const override;
 
  private:
-  [[nodiscard]] std::shared_ptr<const registry::published_state> snapshot() const { return host_->service().current(); }
+  [[nodiscard]] std::shared_ptr<const registry::published_state> snapshot() const { return host_->runtime().current(); }
   [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
   /// Calls `response` with the proxy of the `Ice.Admin` object of `process`, or `exception` if no such process is
@@ -155,4 +155,4 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
   const std::shared_ptr<admin_access> access_;  ///< makes the proxies of `Ice.Admin` objects for this session
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

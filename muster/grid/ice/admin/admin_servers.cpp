@@ -7,10 +7,10 @@
 #include "muster/grid/ice/admin/node_info.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
-using node_protocol::server_status;
+using node::protocol::server_status;
 using registry::node_description;
 
 IceGrid::ServerState to_server_state(const server_status& status) { return to_slice(status.state); }
@@ -77,7 +77,7 @@ void admin_servant::getAllServerIdsAsync(reply<Ice::StringSeq> response, excepti
                                          const Ice::Current&) const {
   in_background(
       [host = host_, response = std::move(response)] {
-        const auto state = host->service().current();
+        const auto state = host->runtime().current();
         Ice::StringSeq ids;
         for (const auto& server : state->view.state.servers()) ids.emplace_back(server.id());
         std::ranges::sort(ids);
@@ -138,4 +138,4 @@ void admin_servant::getAllNodeNamesAsync(reply<Ice::StringSeq> response, excepti
                "getAllNodeNames", response);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

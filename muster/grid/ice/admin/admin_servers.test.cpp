@@ -12,10 +12,10 @@
 #include "muster/grid/ice/admin/administration.test.hpp"
 #include "tests/support/eventually.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
-namespace protocol = node_protocol;
+namespace protocol = node::protocol;
 using IceGrid::DeploymentException;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -87,10 +87,10 @@ class admin_servers : public ::testing::Test {
   // Server `up` runs. Server `down` is inactive and disabled.
   admin_servers() {
     app_.name = "app";
-    servers() = {descriptor::sample::server("up"), descriptor::sample::server("down")};
+    servers() = {catalog::descriptor::sample::server("up"), catalog::descriptor::sample::server("down")};
     servers()[0]->pwd = "${node.data}/work";
     admin_->addApplication(app_);
-    node_.connect(master_.replica.service().nodes());
+    node_.connect(master_.replica.runtime().nodes());
     node_.send_to_replica(protocol::report{
         {{.id = "up", .state = protocol::server_state::active, .pid = 42}, {.id = "down", .is_enabled = false}}});
     EXPECT_TRUE(admin_->pingNode("node1"));
@@ -181,7 +181,7 @@ TEST_F(admin_servers, delay_the_answer_to_a_change_until_their_silent_node_disco
 }
 
 TEST_F(admin_servers, a_server_that_cannot_be_installed_causes_an_exception_and_can_still_be_removed) {
-  servers().push_back(descriptor::sample::server("new"));
+  servers().push_back(catalog::descriptor::sample::server("new"));
   const auto reason =
       reason_of<DeploymentException>([&] { confirm_on_node(admin_->syncApplicationAsync(app_), {"no space"}); });
   EXPECT_THAT(reason, HasSubstr("is stored"));
@@ -215,7 +215,7 @@ TEST_F(admin_servers, are_removed_without_a_restart_only_if_they_are_known_to_be
 TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_with_another) {
   // The callback of `describe` blocks the thread that commits changes, so both changes arrive before either commits.
   std::promise<void> both_sent;
-  master_.replica.service().describe(
+  master_.replica.runtime().describe(
       [released = both_sent.get_future().share()](const replication::status&) { released.wait(); });
   const auto original_exe = std::exchange(servers()[0]->exe, "/bin/other");
   auto first = admin_->syncApplicationAsync(app_);
@@ -228,4 +228,4 @@ TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_w
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

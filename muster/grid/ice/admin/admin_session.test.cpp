@@ -11,7 +11,7 @@
 #include "muster/grid/ice/admin/administration.test.hpp"
 #include "tests/support/eventually.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using IceGrid::AccessDeniedException;
@@ -89,25 +89,25 @@ TEST_F(admin_session, ends_with_its_connection_and_releases_its_lock) {
 
 TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions_are_applied) {
   const auto session = joe_.session();
-  auto& service = master_.replica.service();
+  auto& runtime = master_.replica.runtime();
   std::promise<void> lock_requested;
   std::promise<void> lock_acquired;
   std::promise<void> change_may_proceed;
   // Another session finds the update lock free and proposes a change. Joe acquires the lock before the change is
   // applied, so the reply to his `startUpdate` must wait for the change. The callbacks force this order by blocking the
   // replica's strand; `describe` is called only to run a callback there.
-  service.sessions().when_not_locked(
-      session::session_id{12345},
+  runtime.sessions().when_not_locked(
+      registry::session::session_id{12345},
       [&] {
         lock_requested.get_future().wait();
-        service.describe([&](const replication::status&) {
+        runtime.describe([&](const replication::status&) {
           lock_acquired.set_value();
           change_may_proceed.get_future().wait();
         });
-        service.propose(catalog::set_adapter{"late", "", catalog::encoded_proxy::indirect({"o", ""}, "")},
-                        [](const result<replication::serial>& outcome) { EXPECT_TRUE(outcome); });
+        runtime.propose(catalog::set_adapter{"late", "", catalog::encoded_proxy::indirect({"o", ""}, "")},
+                        [](const result<lineage::serial>& outcome) { EXPECT_TRUE(outcome); });
       },
-      [](const session::access_denied&) { ADD_FAILURE(); });
+      [](const registry::session::access_denied&) { ADD_FAILURE(); });
   auto lock = session->startUpdateAsync();
   (void)session->getReplicaName();  // Requests are dispatched in order, so `startUpdate` has arrived.
   lock_requested.set_value();
@@ -116,7 +116,7 @@ TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions
   EXPECT_EQ(lock.wait_for(std::chrono::seconds{0}), std::future_status::timeout) << "the answer came too early";
   change_may_proceed.set_value();
   (void)lock.get();
-  EXPECT_NE(service.current()->view.state.find_adapter("late"), nullptr);
+  EXPECT_NE(runtime.current()->view.state.find_adapter("late"), nullptr);
 }
 
 TEST_F(admin_session, logs_a_denial) {
@@ -132,7 +132,7 @@ TEST_F(admin_session, holds_a_lock_on_applications_only) {
   const int serial = joe_session->startUpdate();
   EXPECT_EQ(joe_session->startUpdate(), serial) << "the holder may acquire it again";
 
-  const auto app = descriptor::sample::application("app");
+  const auto app = catalog::descriptor::sample::application("app");
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
   EXPECT_EQ(reason_of<AccessDeniedException>([&] { ann_session->startUpdate(); }), "joe");
@@ -175,7 +175,7 @@ TEST_F(admin_session, calls_its_observer_while_another_session_makes_changes) {
 
 TEST_F(admin_session, cannot_open_a_log_file_of_an_unknown_or_unreachable_replica_node_or_server) {
   const auto session = joe_.session();
-  session->getAdmin()->addApplication(descriptor::sample::application("app"));
+  session->getAdmin()->addApplication(catalog::descriptor::sample::application("app"));
   EXPECT_THROW((void)session->openRegistryStdErr("nobody", /*count=*/5), IceGrid::RegistryNotExistException);
   EXPECT_THROW((void)session->openNodeStdErr("nobody", /*count=*/5), IceGrid::NodeNotExistException);
   EXPECT_THROW((void)session->openNodeStdOut("node1", /*count=*/5), IceGrid::NodeUnreachableException);
@@ -225,7 +225,7 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
     while (!condition() && std::chrono::steady_clock::now() < deadline) joe.registry()->ice_ping();
     return condition();
   };
-  const auto all_ended = [&] { return master.replica.metrics.sessions[metrics::session_kind::admin].value() == 0; };
+  const auto all_ended = [&] { return master.replica.metrics.sessions[daemon::metrics::session_kind::admin].value() == 0; };
   (void)heap_bytes_after(100, cycle);
   ASSERT_TRUE(becomes_true(all_ended));
   const auto before = mallinfo2().uordblks;
@@ -312,4 +312,4 @@ TEST(registry_with_verifiers, limits_the_sessions_of_each_kind) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

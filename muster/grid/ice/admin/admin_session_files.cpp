@@ -4,15 +4,15 @@
 #include "muster/grid/ice/admin/session_servants.hpp"
 
 // The operations of `IceGrid::AdminSession` that open files.
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
-node_protocol::file_read tail_of_stdout(int lines) {
-  return {.kind = node_protocol::file_kind::standard_output, .last_lines = lines};
+node::protocol::file_read tail_of_stdout(int lines) {
+  return {.kind = node::protocol::file_kind::standard_output, .last_lines = lines};
 }
 
-node_protocol::file_read tail_of_stderr(int lines) {
-  return {.kind = node_protocol::file_kind::standard_error, .last_lines = lines};
+node::protocol::file_read tail_of_stderr(int lines) {
+  return {.kind = node::protocol::file_kind::standard_error, .last_lines = lines};
 }
 
 }  // namespace
@@ -20,7 +20,7 @@ node_protocol::file_read tail_of_stderr(int lines) {
 void admin_session_servant::openServerLogAsync(std::string id, std::string path, int count, file_reply response,
                                                exception_callback exception, const Ice::Current&) {
   access_->open_file({registry::process_kind::server, std::move(id)},
-                     {.kind = node_protocol::file_kind::log, .log = std::move(path), .last_lines = count},
+                     {.kind = node::protocol::file_kind::log, .log = std::move(path), .last_lines = count},
                      std::move(response), std::move(exception));
 }
 
@@ -60,4 +60,4 @@ void admin_session_servant::openRegistryStdOutAsync(std::string name, int count,
                      std::move(exception));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

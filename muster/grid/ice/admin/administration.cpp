@@ -10,7 +10,7 @@
 #include "muster/grid/ice/admin/session_managers.hpp"
 #include "muster/grid/ice/locate/registry_alias.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 // A servant locator for the objects that exist only while this replica is the master. When such an object no longer
@@ -29,7 +29,7 @@ class master_objects final : public Ice::ServantLocator {
     host_->connections()->handle_request(current);
     const auto found = by_name_.find(current.id.name);
     const bool exists = found != by_name_.end() && current.id.category == host_->settings().instance_name &&
-                        host_->service().current()->role == replication::role::master;
+                        host_->runtime().current()->role == replication::role::master;
     if (exists && !current.facet.empty()) throw Ice::FacetNotExistException{__FILE__, __LINE__};
     return exists ? found->second : nullptr;
   }
@@ -80,7 +80,7 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
   add_for_master(adapters.client, {{"Registry", login}});
   watch_shared_objects(adapters, *host);
 
-  using enum session::session_kind;
+  using enum registry::session::session_kind;
   if (const auto& adapter = adapters.session_manager) {
     add_for_master(adapter, {{"SessionManager", std::make_shared<session_manager>(host, client, adapter)},
                              {"SSLSessionManager", std::make_shared<ssl_session_manager>(host, client, adapter)}});
@@ -95,4 +95,4 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
   return host;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -7,7 +7,7 @@
 #include "muster/grid/ice/locate/registry_host.hpp"
 #include "muster/grid/registry/admin/administration.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 class session_host;
 
@@ -20,4 +20,4 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
                                                  std::shared_ptr<registry::administration> administration,
                                                  permissions_verifiers verifiers);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

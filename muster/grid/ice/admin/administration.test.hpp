@@ -11,7 +11,7 @@
 #include "muster/grid/ice/admin/administration.hpp"
 #include "tests/support/running_replica.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Properties of a replica that accepts all users and logs its sessions. `T` is the tests' instance name.
 inline config::property_map open_access_properties(const config::property_map& extra = {}) {
@@ -25,7 +25,7 @@ inline config::property_map open_access_properties(const config::property_map& e
 inline result<void> administer(const servant_context& adapters) {
   const auto verifiers = make_verifiers(adapters.communicator, adapters.settings, {{}, {}, adapters.locator});
   if (!verifiers) return fail(verifiers.error());
-  const registry::administration::ports ports{adapters.service, adapters.log,
+  const registry::administration::ports ports{adapters.runtime, adapters.log,
                                               [] { return IceUtil::Time::now().toMilliSeconds(); },
                                               [] { return Ice::generateUUID(); }, /*read_templates=*/{}};
   add_administration(adapters, std::make_shared<registry::administration>(adapters.settings, ports), *verifiers);
@@ -113,4 +113,4 @@ std::string reason_of(Call&& call) {
   return "nothing was thrown";
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

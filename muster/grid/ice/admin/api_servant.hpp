@@ -8,12 +8,13 @@
 
 #include "muster/grid/front_end/api/routes.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 inline constexpr const char* api_facet = "Muster.Api";
 
-/// Passes a request to `api::handle`. Must not block.
-using api_handler = std::function<void(const registry::requester&, api::request, const api::responder&)>;
+/// Passes a request to `front_end::api::handle`. Must not block.
+using api_handler =
+    std::function<void(const registry::requester&, front_end::api::request, const front_end::api::responder&)>;
 
 /// Serves the facet `Muster.Api` of one administrative session, by passing each request to the API's handler.
 class api_servant final : public Muster::Api {
@@ -25,7 +26,7 @@ class api_servant final : public Muster::Api {
                  std::function<void(int, const std::string&)> response, std::function<void(std::exception_ptr)>,
                  const Ice::Current&) override {
     handler_(session_, {std::move(method), std::move(target), std::move(body)},
-             [response = std::move(response)](const api::response& answer) {
+             [response = std::move(response)](const front_end::api::response& answer) {
                response(static_cast<int>(answer.status), answer.body);
              });
   }
@@ -35,4 +36,4 @@ class api_servant final : public Muster::Api {
   const registry::requester session_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

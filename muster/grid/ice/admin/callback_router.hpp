@@ -8,7 +8,7 @@
 
 #include "muster/grid/ice/admin/connection_watch.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Forwards callbacks from servers, such as log messages, to an administrative client, over the connection of the
 /// client's session. If the client is gone, or has left more than 16 MiB of callbacks unanswered, the servers get
@@ -32,4 +32,4 @@ class callback_router final : public Ice::BlobjectArrayAsync, public std::enable
   std::atomic<std::size_t> unanswered_bytes_{0};
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr duration renewal_interval_max = std::chrono::seconds{5};
@@ -19,7 +19,7 @@ void send_heartbeat(const Ice::ConnectionPtr& connection) {
 
 }  // namespace
 
-void connection_watch::add_client(const Ice::ConnectionPtr& connection, session::session_id id) {
+void connection_watch::add_client(const Ice::ConnectionPtr& connection, registry::session::session_id id) {
   if (!add(connection, id, [&sessions = sessions_, id] { sessions.destroy(id, [](const result<void>&) {}); })) return;
   // Only the connection's first session gets here, so the connection is set up once.
   answer_heartbeats(connection);
@@ -30,20 +30,20 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   const bool is_default_heartbeat = original_acm.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
                      is_default_heartbeat ? Ice::ACMHeartbeat::HeartbeatOff : original_acm.heartbeat);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   connections_.at(connection).original_acm = original_acm;
 }
 
-void connection_watch::add_router(const Ice::ConnectionPtr& connection, session::session_id id,
+void connection_watch::add_router(const Ice::ConnectionPtr& connection, registry::session::session_id id,
                                   std::function<void()> on_closed) {
   add(connection, id, std::move(on_closed));
 }
 
-bool connection_watch::add(const Ice::ConnectionPtr& connection, session::session_id id,
+bool connection_watch::add(const Ice::ConnectionPtr& connection, registry::session::session_id id,
                            std::function<void()> on_closed) {
   bool is_first = false;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     auto& callbacks = connections_[connection].on_closed;
     is_first = callbacks.empty();
     callbacks.emplace(id, std::move(on_closed));
@@ -55,10 +55,10 @@ bool connection_watch::add(const Ice::ConnectionPtr& connection, session::sessio
   return is_first;
 }
 
-void connection_watch::remove(const Ice::ConnectionPtr& connection, session::session_id id) {
+void connection_watch::remove(const Ice::ConnectionPtr& connection, registry::session::session_id id) {
   std::optional<Ice::ACM> original_acm;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto found = connections_.find(connection);
     if (found == connections_.end()) return;
     found->second.on_closed.erase(id);
@@ -86,9 +86,9 @@ void connection_watch::answer_heartbeats(const Ice::ConnectionPtr& connection) {
 }
 
 bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
-  std::vector<session::session_id> ids;
+  std::vector<registry::session::session_id> ids;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto found = connections_.find(connection);
     if (found == connections_.end()) return false;
     const auto now = sessions_.now();
@@ -106,11 +106,11 @@ bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
 void connection_watch::handle_closed(const Ice::ConnectionPtr& connection) {
   decltype(connection_state::on_closed) callbacks;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto found = connections_.find(connection);
     if (found != connections_.end()) callbacks.swap(found->second.on_closed);
   }
   for (const auto& [id, callback] : callbacks) callback();
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -3,14 +3,14 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include <Ice/Ice.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/registry/clients/session_registry.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Keeps sessions alive while their clients are active, and tracks which sessions use which connection. Ice allows only
 /// one close callback and one heartbeat callback on a connection, but many sessions may share the connection. So this
@@ -27,11 +27,12 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
 
   // Call the next three functions only on the registry's strand.
   /// Adds a session whose client is connected directly. The session ends when the connection closes.
-  void add_client(const Ice::ConnectionPtr& connection, session::session_id id);
+  void add_client(const Ice::ConnectionPtr& connection, registry::session::session_id id);
   /// Adds a session whose client is behind a Glacier2 router. `on_closed` is called on one of Ice's threads when the
   /// router's connection closes, and must not block.
-  void add_router(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
-  void remove(const Ice::ConnectionPtr& connection, session::session_id id);
+  void add_router(const Ice::ConnectionPtr& connection, registry::session::session_id id,
+                  std::function<void()> on_closed);
+  void remove(const Ice::ConnectionPtr& connection, registry::session::session_id id);
 
   /// Counts a client's request as a sign of life. Any thread may call it.
   void handle_request(const Ice::Current& current);
@@ -41,13 +42,13 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
 
  private:
   struct connection_state {
-    std::map<session::session_id, std::function<void()>> on_closed;
+    std::map<registry::session::session_id, std::function<void()>> on_closed;
     std::optional<Ice::ACM> original_acm;  ///< set while this class overrides the connection's ACM settings
     instant next_renewal{};
   };
 
   /// Adds a session. Returns whether it is the connection's only session.
-  bool add(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
+  bool add(const Ice::ConnectionPtr& connection, registry::session::session_id id, std::function<void()> on_closed);
   void answer_heartbeats(const Ice::ConnectionPtr& connection);
   /// Restarts the timeouts of the connection's sessions. Returns false if the connection has no sessions, or if
   /// `next_renewal` has not come yet.
@@ -56,8 +57,8 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
 
   registry::session_registry& sessions_;
   const duration timeout_;
-  std::mutex mutex_;  // A thread that holds it takes no other lock and calls no callback.
-  std::map<Ice::ConnectionPtr, connection_state> connections_;
+  checked_mutex mutex_;  // A thread that holds it takes no other lock and calls no callback.
+  std::map<Ice::ConnectionPtr, connection_state> connections_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

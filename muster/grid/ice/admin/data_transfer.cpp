@@ -14,7 +14,7 @@
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::string_view hex_proxy_prefix = "bytes:";
@@ -35,12 +35,12 @@ result<catalog::encoded_proxy> read_proxy_text(const Ice::CommunicatorPtr& commu
   try {
     return to_encoded(communicator->stringToProxy(text));
   } catch (const IceUtil::Exception&) {
-    return fail(errc::invalid_argument, "the proxy is invalid: {}", to_text(std::current_exception()));
+    return fail(errc::invalid_argument, "the proxy is invalid: {}", muster::ice::to_text(std::current_exception()));
   }
 }
 
 std::string write_proxy_text(const Ice::CommunicatorPtr& communicator, byte_view encoded) {
-  if (const auto proxy = to_proxy(communicator, encoded)) {
+  if (const auto proxy = muster::ice::to_proxy(communicator, encoded)) {
     std::string text = communicator->proxyToString(*proxy);
     const auto decoded = read_proxy_text(communicator, text);
     if (decoded && std::ranges::equal(decoded->content(), encoded)) return text;
@@ -48,8 +48,8 @@ std::string write_proxy_text(const Ice::CommunicatorPtr& communicator, byte_view
   return fmt::format("{}{:02x}", hex_proxy_prefix, fmt::join(encoded, ""));
 }
 
-void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSeq& objects,
-                       const IceGrid::AdapterInfoSeq& adapters, const transfer::proxy_text_codec& proxies) {
+void add_registrations(catalog::transfer::registry_data& out, const IceGrid::ObjectInfoSeq& objects,
+                       const IceGrid::AdapterInfoSeq& adapters, const catalog::transfer::proxy_text_codec& proxies) {
   for (const auto& object : objects) {
     out.objects.push_back({proxies.write(to_encoded(object.proxy).content()), object.type});
   }
@@ -93,17 +93,18 @@ IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog
 
 }  // namespace
 
-transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& communicator) {
+catalog::transfer::proxy_text_codec make_proxy_text_codec(const Ice::CommunicatorPtr& communicator) {
   return {[communicator](byte_view encoded) { return write_proxy_text(communicator, encoded); },
           [communicator](const std::string& text) { return read_proxy_text(communicator, text); }};
 }
 
-result<transfer::registry_data> read_registry(const admin_client& client, const transfer::proxy_text_codec& proxies) {
+result<catalog::transfer::registry_data> read_registry(const admin_client& client,
+                                                       const catalog::transfer::proxy_text_codec& proxies) {
   auto applications = client.applications();
   if (!applications) return fail(applications.error());
-  const auto deployed_state = transfer::build_catalog(*applications);
+  const auto deployed_state = catalog::transfer::build_catalog(*applications);
   if (!deployed_state) return fail(deployed_state.error());
-  transfer::registry_data out{*std::move(applications), {}, {}};
+  catalog::transfer::registry_data out{*std::move(applications), {}, {}};
   try {
     IceGrid::AdminPrx& admin = *client.proxy();
     const std::string instance = admin.ice_getCommunicator()->getDefaultLocator()->ice_getIdentity().category;
@@ -116,7 +117,7 @@ result<transfer::registry_data> read_registry(const admin_client& client, const 
     add_registrations(out, objects, dynamic_adapters(admin, *deployed_state), proxies);
     return out;
   } catch (const Ice::Exception&) {
-    return fail(to_error(std::current_exception()));
+    return fail(muster::ice::to_error(std::current_exception()));
   }
 }
 
@@ -162,7 +163,7 @@ result<server_states> read_server_states(const admin_client& client) {
     out.unknown.assign(unknown.begin(), unknown.end());
     return out;
   } catch (const Ice::Exception&) {
-    return fail(to_error(std::current_exception()));
+    return fail(muster::ice::to_error(std::current_exception()));
   }
 }
 
@@ -171,9 +172,10 @@ bool is_icegriddb_file(byte_view content) {
          std::ranges::equal(content.subspan(1, icegriddb_magic.size()), icegriddb_magic);
 }
 
-result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator, byte_view content) {
+result<catalog::transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator,
+                                                             byte_view content) {
   try {
-    Ice::InputStream in{communicator, Ice::Encoding_1_1, to_range(content)};
+    Ice::InputStream in{communicator, Ice::Encoding_1_1, muster::ice::to_range(content)};
     std::string magic;
     Ice::Int version = 0;
     in.readAll(magic, version);
@@ -181,7 +183,7 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
       return fail(errc::incompatible, "icegriddb {}.{} wrote this file; only 3.6 to 3.8 are supported", version / 10000,
                   version / 100 % 100);
     }
-    transfer::registry_data out;
+    catalog::transfer::registry_data out;
     IceGrid::AdapterInfoSeq adapters;
     IceGrid::ObjectInfoSeq objects;
     IceGrid::ObjectInfoSeq internal_objects;
@@ -192,7 +194,8 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
     add_registrations(out, objects, adapters, make_proxy_text_codec(communicator));
     return out;
   } catch (const Ice::Exception&) {
-    return fail(errc::corrupt, "this icegriddb file is corrupt or truncated: {}", to_text(std::current_exception()));
+    return fail(errc::corrupt, "this icegriddb file is corrupt or truncated: {}",
+                muster::ice::to_text(std::current_exception()));
   } catch (const std::bad_alloc&) {
     // Treat a failed allocation as corruption. Ice checks a list's size against the remaining bytes, but a huge size
     // passes that check by integer overflow.
@@ -224,4 +227,4 @@ bytes write_icegriddb_file(const Ice::CommunicatorPtr& communicator, const catal
   return {out.b.begin(), out.b.end()};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,10 +4,10 @@
 
 #include "muster/base/log_line.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 void facet_log::attach_logger(std::shared_ptr<Ice::Logger> logger) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   logger_ = std::move(logger);
 }
 
@@ -20,7 +20,7 @@ void facet_log::write(const event& entry) {
   if (entry.name.starts_with("ice_")) return;  // Ice itself logged this event, so the facet already has it.
 
   const auto line = to_log_line(entry);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!logger_) return;
   is_echo = true;
   try {
@@ -35,4 +35,4 @@ void facet_log::write(const event& entry) {
   is_echo = false;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -1,13 +1,13 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 
 #include <Ice/Logger.h>
 
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Writes events to a log, and shows them in the `Logger` facet of a communicator as well. In the facet, an event less
 /// severe than a warning appears as a trace, with the event's name as its category. The class is thread-safe.
@@ -24,8 +24,8 @@ class facet_log final : public event_log {
 
  private:
   event_log& log_;
-  std::mutex mutex_;
-  std::shared_ptr<Ice::Logger> logger_;
+  checked_mutex mutex_;
+  std::shared_ptr<Ice::Logger> logger_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

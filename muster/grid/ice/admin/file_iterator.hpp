@@ -8,7 +8,7 @@
 
 #include "muster/grid/ice/admin/session_host.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Reads a file of a server, node or replica, chunk by chunk. It keeps no file open, only an offset in the file. So it
 /// still works after a failed read, or after a restart of the node or replica that serves the file. It accepts one
@@ -16,7 +16,7 @@ namespace muster::ice {
 class file_iterator final : public IceGrid::FileIterator, public std::enable_shared_from_this<file_iterator> {
  public:
   /// `next_read` names the file and the offset at which the first read begins.
-  file_iterator(std::shared_ptr<session_host> host, registry::process_name process, node_protocol::file_read next_read,
+  file_iterator(std::shared_ptr<session_host> host, registry::process_name process, node::protocol::file_read next_read,
                 std::function<void()> on_destroy);
 
   void readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
@@ -29,7 +29,7 @@ class file_iterator final : public IceGrid::FileIterator, public std::enable_sha
   const registry::process_name process_;
   const std::function<void()> on_destroy_;
   std::atomic<bool> is_reading_{false};
-  node_protocol::file_read next_read_;  ///< the file and offset to read next; guarded by `is_reading_`
+  node::protocol::file_read next_read_;  ///< the file and offset to read next; guarded by `is_reading_`
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

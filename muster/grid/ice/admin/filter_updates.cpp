@@ -4,7 +4,7 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 void filter_updates::update(update_done done) {
   if (!status_) {
@@ -37,11 +37,11 @@ void filter_updates::advance() {
     send(call, set->second->ice_locator(ports_.control->ice_getLocator())
                    ->ice_invocationTimeout(ports_.control->ice_getInvocationTimeout()));
   } catch (const Ice::LocalException&) {
-    fail_all(to_text(std::current_exception()));
+    fail_all(muster::ice::to_text(std::current_exception()));
   }
 }
 
-void filter_updates::fetch_filter_set_proxy(session::filter_kind kind) {
+void filter_updates::fetch_filter_set_proxy(registry::session::filter_kind kind) {
   const auto on_fetched = [self = shared_from_this(), kind](const std::shared_ptr<Ice::ObjectPrx>& set) {
     self->ports_.strand.post([self, kind, set] {
       self->sets_.emplace(kind, set);
@@ -49,13 +49,17 @@ void filter_updates::fetch_filter_set_proxy(session::filter_kind kind) {
     });
   };
   switch (kind) {
-    case session::filter_kind::identity: ports_.control->identitiesAsync(on_fetched, failure_handler()); break;
-    case session::filter_kind::adapter: ports_.control->adapterIdsAsync(on_fetched, failure_handler()); break;
-    case session::filter_kind::category: ports_.control->categoriesAsync(on_fetched, failure_handler()); break;
+    case registry::session::filter_kind::identity:
+      ports_.control->identitiesAsync(on_fetched, failure_handler());
+      break;
+    case registry::session::filter_kind::adapter: ports_.control->adapterIdsAsync(on_fetched, failure_handler()); break;
+    case registry::session::filter_kind::category:
+      ports_.control->categoriesAsync(on_fetched, failure_handler());
+      break;
   }
 }
 
-void filter_updates::send(const session::filter_call& call, const std::shared_ptr<Ice::ObjectPrx>& set) {
+void filter_updates::send(const registry::session::filter_call& call, const std::shared_ptr<Ice::ObjectPrx>& set) {
   const std::function<void()> on_done = [self = shared_from_this()] {
     self->ports_.strand.post([self] {
       self->calls_.erase(self->calls_.begin());
@@ -66,7 +70,7 @@ void filter_updates::send(const session::filter_call& call, const std::shared_pt
   const auto invoke = [&](const auto& typed_set, const auto& items) {
     call.is_add ? typed_set->addAsync(items, on_done, on_failed) : typed_set->removeAsync(items, on_done, on_failed);
   };
-  if (call.kind == session::filter_kind::identity) {
+  if (call.kind == registry::session::filter_kind::identity) {
     Ice::IdentitySeq identities;
     for (const auto& entry : call.entries) identities.push_back({entry.name, entry.category});
     invoke(Ice::uncheckedCast<Glacier2::IdentitySetPrx>(set), identities);
@@ -79,7 +83,7 @@ void filter_updates::send(const session::filter_call& call, const std::shared_pt
 
 std::function<void(std::exception_ptr)> filter_updates::failure_handler() {
   return [self = shared_from_this()](const std::exception_ptr& exception) {
-    self->ports_.strand.post([self, cause = to_text(exception)] { self->fail_all(cause); });
+    self->ports_.strand.post([self, cause = muster::ice::to_text(exception)] { self->fail_all(cause); });
   };
 }
 
@@ -91,4 +95,4 @@ void filter_updates::fail_all(const std::string& cause) {
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

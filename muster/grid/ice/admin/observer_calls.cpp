@@ -1,17 +1,22 @@
 #include "muster/grid/ice/admin/observer_calls.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <ranges>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include <IceGrid/Admin.h>
 
 #include "muster/grid/deployment/observation/application_update.hpp"
 #include "muster/grid/ice/admin/node_info.hpp"
+#include "muster/grid/locator/replies.hpp"
+#include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 /// Converts Muster's records to the arguments of observer operations. Lists are sorted by name, as in Ice 3.7, except
@@ -20,7 +25,7 @@ struct observer_parameters {
   Ice::CommunicatorPtr communicator;
 
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(byte_view encoded) const {
-    return to_proxy(communicator, encoded).value_or(nullptr);
+    return muster::ice::to_proxy(communicator, encoded).value_or(nullptr);
   }
   [[nodiscard]] IceGrid::ObjectInfo info_of(const catalog::object& object) const {
     return {proxy_of(object.proxy()), std::string{object.type()}};
@@ -28,15 +33,15 @@ struct observer_parameters {
   [[nodiscard]] IceGrid::AdapterInfo info_of(const catalog::adapter& adapter) const {
     return {std::string{adapter.id()}, proxy_of(adapter.proxy()), std::string{adapter.replica_group()}};
   }
-  [[nodiscard]] IceGrid::AdapterDynamicInfo info_of(const node_protocol::active_adapter& adapter) const {
+  [[nodiscard]] IceGrid::AdapterDynamicInfo info_of(const node::protocol::active_adapter& adapter) const {
     return {adapter.id, proxy_of(adapter.proxy.content())};
   }
   [[nodiscard]] static IceGrid::ServerDynamicInfo info_of(const std::string& id,
-                                                          const observation::server_summary& server) {
+                                                          const deployment::observation::server_summary& server) {
     return {id, to_slice(server.state), server.pid, server.is_enabled};
   }
 
-  [[nodiscard]] static IceGrid::RegistryInfoSeq registries(const observation::snapshot& state) {
+  [[nodiscard]] static IceGrid::RegistryInfoSeq registries(const deployment::observation::snapshot& state) {
     IceGrid::RegistryInfoSeq infos;
     for (const auto& [name, host] : state.replicas) infos.push_back({name, host});
     return infos;
@@ -51,11 +56,13 @@ struct observer_parameters {
     }
     const auto add_server = [&](const deployment::reported_server& server) {
       const auto node = by_name.find(server.node);
-      if (node == by_name.end() || observation::is_gone(server.status)) return;
-      const auto summary = observation::summary_of(server.status);
+      if (node == by_name.end() || deployment::observation::is_gone(server.status)) return;
+      const auto summary = deployment::observation::summary_of(server.status);
       // Omit servers that are inactive and enabled (a default `server_summary`), because observers assume that state
       // for any unlisted server.
-      if (summary != observation::server_summary{}) node->second.servers.push_back(info_of(server.status.id, summary));
+      if (summary != deployment::observation::server_summary{}) {
+        node->second.servers.push_back(info_of(server.status.id, summary));
+      }
       for (const auto& adapter : server.status.adapters) node->second.adapters.push_back(info_of(adapter));
     };
     grid.servers.for_each(add_server);
@@ -63,26 +70,9 @@ struct observer_parameters {
     return values_of(std::move(by_name));
   }
 
-  [[nodiscard]] static IceGrid::ApplicationInfoSeq applications(const observation::snapshot& state) {
+  [[nodiscard]] static IceGrid::ApplicationInfoSeq applications(const deployment::observation::snapshot& state) {
     std::map<std::string_view, IceGrid::ApplicationInfo> by_name;
     for (const auto& application : state.contents.applications()) by_name.emplace(application.id(), *application.info);
-    return values_of(std::move(by_name));
-  }
-
-  [[nodiscard]] IceGrid::AdapterInfoSeq adapters(const observation::snapshot& state) const {
-    std::map<std::string_view, IceGrid::AdapterInfo> by_name;
-    for (const auto& adapter : state.contents.adapters()) by_name.emplace(adapter.id(), info_of(adapter));
-    return values_of(std::move(by_name));
-  }
-
-  [[nodiscard]] IceGrid::ObjectInfoSeq objects(const observation::snapshot& state) const {
-    std::map<std::pair<std::string_view, std::string_view>, IceGrid::ObjectInfo> by_name;
-    const auto add_object = [&](const catalog::object& object) {
-      const auto id = object.identity();
-      if (!object.is_deployed()) by_name.emplace(std::pair{id.name, id.category}, info_of(object));
-    };
-    state.own_objects.for_each(add_object);  // the registry's own well-known objects, which are not in the catalog
-    state.contents.objects().for_each(add_object);
     return values_of(std::move(by_name));
   }
 
@@ -91,6 +81,42 @@ struct observer_parameters {
     return by_name | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
   }
 };
+
+// The next two functions encode their lists themselves, because they can copy the stored proxies. Converting each proxy
+// to Ice's type and back would take most of the time.
+
+/// Appends an `IceGrid::AdapterInfoSeq`, sorted by id.
+void append_adapters(const deployment::observation::snapshot& state, locator::encoding version, bytes& out) {
+  std::vector<std::pair<std::string_view, const catalog::adapter*>> by_name;
+  for (const auto& adapter : state.contents.adapters()) by_name.emplace_back(adapter.id(), &adapter);
+  std::ranges::sort(by_name);
+  locator::append_size(out, by_name.size());
+  for (const auto& [id, adapter] : by_name) {
+    locator::append_string(out, id);
+    locator::append_stored_proxy(version, adapter->proxy(), out);
+    locator::append_string(out, adapter->replica_group());
+  }
+}
+
+/// Appends an `IceGrid::ObjectInfoSeq`, sorted by identity.
+void append_objects(const deployment::observation::snapshot& state, locator::encoding version, bytes& out) {
+  std::vector<std::tuple<std::string_view, std::string_view, const catalog::object*>> by_name;
+  const auto add_object = [&](const catalog::object& object) {
+    const auto id = object.identity();
+    by_name.emplace_back(id.name, id.category, &object);
+  };
+  // The registry's own well-known objects are not in the catalog. They hide a stored object with the same identity.
+  state.own_objects.for_each(add_object);
+  for (const auto& object : state.contents.objects()) {
+    if (!object.is_deployed() && state.own_objects.find(object.identity()) == nullptr) add_object(object);
+  }
+  std::ranges::sort(by_name);
+  locator::append_size(out, by_name.size());
+  for (const auto& [name, category, object] : by_name) {
+    locator::append_stored_proxy(version, object->proxy(), out);
+    locator::append_string(out, object->type());
+  }
+}
 
 /// A visitor that calls the observer's operation for each kind of notification.
 struct observer_call {
@@ -110,8 +136,23 @@ struct observer_call {
     return Ice::uncheckedCast<Proxy>(observer);
   }
 
-  void operator()(const observation::initial_state& initial) const {
-    using observation::topic;
+  void call_with_list(const std::string& operation, const deployment::observation::snapshot& state,
+                      const auto& append_list) const {
+    using locator::encoding;
+    const auto version = observer->ice_getEncodingVersion() == Ice::Encoding_1_0 ? encoding::v1_0 : encoding::v1_1;
+    bytes parameters;
+    const auto start = locator::begin_encapsulation(parameters, version);
+    append_list(state, version, parameters);
+    locator::end_encapsulation(parameters, start);
+    const auto on_reply = [returned = on_returned, failed = on_failed](bool is_ok, const auto& /*results*/) {
+      is_ok ? returned() : failed(std::make_exception_ptr(Ice::UnknownUserException{__FILE__, __LINE__}));
+    };
+    observer->ice_invokeAsync(operation, Ice::OperationMode::Normal, muster::ice::to_range(parameters), on_reply,
+                              on_failed);
+  }
+
+  void operator()(const deployment::observation::initial_state& initial) const {
+    using deployment::observation::topic;
     const auto& state = *initial.state;
     switch (initial.topic) {
       case topic::registries:
@@ -125,38 +166,34 @@ struct observer_call {
         observer_as<application_observer>()->applicationInitAsync(
             state.application_serial, observer_parameters::applications(state), on_returned, on_failed);
         break;
-      case topic::adapters:
-        observer_as<adapter_observer>()->adapterInitAsync(converter.adapters(state), on_returned, on_failed);
-        break;
-      case topic::objects:
-        observer_as<object_observer>()->objectInitAsync(converter.objects(state), on_returned, on_failed);
-        break;
+      case topic::adapters: call_with_list("adapterInit", state, append_adapters); break;
+      case topic::objects: call_with_list("objectInit", state, append_objects); break;
     }
   }
 
-  void operator()(const observation::replica_up& replica) const {
+  void operator()(const deployment::observation::replica_up& replica) const {
     observer_as<registry_observer>()->registryUpAsync({replica.name, replica.host}, on_returned, on_failed);
   }
-  void operator()(const observation::replica_down& replica) const {
+  void operator()(const deployment::observation::replica_down& replica) const {
     observer_as<registry_observer>()->registryDownAsync(replica.name, on_returned, on_failed);
   }
 
-  void operator()(const observation::node_up& node) const {
+  void operator()(const deployment::observation::node_up& node) const {
     observer_as<node_observer>()->nodeUpAsync(converter.nodes(node.nodes, node.name).at(0), on_returned, on_failed);
   }
-  void operator()(const observation::node_down& node) const {
+  void operator()(const deployment::observation::node_down& node) const {
     observer_as<node_observer>()->nodeDownAsync(node.name, on_returned, on_failed);
   }
-  void operator()(const observation::server_changed& server) const {
+  void operator()(const deployment::observation::server_changed& server) const {
     const auto info = observer_parameters::info_of(server.id, server.summary);
     observer_as<node_observer>()->updateServerAsync(server.node, info, on_returned, on_failed);
   }
-  void operator()(const observation::server_adapter_changed& change) const {
+  void operator()(const deployment::observation::server_adapter_changed& change) const {
     observer_as<node_observer>()->updateAdapterAsync(change.node, converter.info_of(change.adapter), on_returned,
                                                      on_failed);
   }
 
-  void operator()(const observation::application_changed& change) const {
+  void operator()(const deployment::observation::application_changed& change) const {
     const auto& [serial, before, after] = change;
     if (!before) {
       observer_as<application_observer>()->applicationAddedAsync(serial, *after, on_returned, on_failed);
@@ -164,13 +201,14 @@ struct observer_call {
       observer_as<application_observer>()->applicationRemovedAsync(serial, before->descriptor.name, on_returned,
                                                                    on_failed);
     } else {
-      const IceGrid::ApplicationUpdateInfo update{after->updateTime, after->updateUser, after->revision,
-                                                  observation::update_between(before->descriptor, after->descriptor)};
+      const IceGrid::ApplicationUpdateInfo update{
+          after->updateTime, after->updateUser, after->revision,
+          deployment::observation::update_between(before->descriptor, after->descriptor)};
       observer_as<application_observer>()->applicationUpdatedAsync(serial, update, on_returned, on_failed);
     }
   }
 
-  void operator()(const observation::adapter_changed& change) const {
+  void operator()(const deployment::observation::adapter_changed& change) const {
     if (!change.before) {
       observer_as<adapter_observer>()->adapterAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
     } else if (!change.after) {
@@ -180,7 +218,7 @@ struct observer_call {
     }
   }
 
-  void operator()(const observation::object_changed& change) const {
+  void operator()(const deployment::observation::object_changed& change) const {
     if (!change.before) {
       observer_as<object_observer>()->objectAddedAsync(converter.info_of(*change.after), on_returned, on_failed);
     } else if (!change.after) {
@@ -194,8 +232,9 @@ struct observer_call {
 
 }  // namespace
 
-void call_observer(const std::shared_ptr<Ice::ObjectPrx>& observer, const observation::notification& notification,
-                   const std::function<void()>& on_returned, const std::function<void(std::exception_ptr)>& on_failed) {
+void call_observer(const std::shared_ptr<Ice::ObjectPrx>& observer,
+                   const deployment::observation::notification& notification, const std::function<void()>& on_returned,
+                   const std::function<void(std::exception_ptr)>& on_failed) {
   try {
     std::visit(observer_call{observer, on_returned, on_failed, {observer->ice_getCommunicator()}}, notification);
   } catch (const Ice::LocalException&) {
@@ -203,4 +242,4 @@ void call_observer(const std::shared_ptr<Ice::ObjectPrx>& observer, const observ
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 #include "muster/grid/ice/admin/observer_calls.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 /// Starts each call to the observer on the background thread. Converting a large notification to Ice's types is slow,
@@ -22,7 +22,7 @@ class proxy_observer_link final : public registry::observer_link,
         observer_{observer->ice_twoway()->ice_invocationTimeout(
             static_cast<int>(host.settings().sessions.observer_timeout.count()))} {}
 
-  void deliver(observation::notification_list notifications, done on_done) override {
+  void deliver(deployment::observation::notification_list notifications, done on_done) override {
     proceed(std::make_shared<delivery_state>(delivery_state{std::move(notifications), std::move(on_done)}));
   }
 
@@ -30,7 +30,7 @@ class proxy_observer_link final : public registry::observer_link,
 
  private:
   struct delivery_state {
-    observation::notification_list notifications;
+    deployment::observation::notification_list notifications;
     done on_done;
     std::size_t next_index{0};
   };
@@ -50,7 +50,8 @@ class proxy_observer_link final : public registry::observer_link,
           self->proceed(delivery);
         },
         [delivery](const std::exception_ptr& exception) {
-          delivery->on_done(fail(errc::unavailable, "a call to the observer failed: {}", to_text(exception)));
+          delivery->on_done(
+              fail(errc::unavailable, "a call to the observer failed: {}", muster::ice::to_text(exception)));
         });
   }
 
@@ -84,4 +85,4 @@ registry::observer_registry::links link_observers(const session_host& host, cons
   return links;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

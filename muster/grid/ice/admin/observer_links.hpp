@@ -5,11 +5,11 @@
 
 #include "muster/grid/ice/admin/session_host.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// One element for each kind of observer: registry, node, application, adapter and object.
 template <typename T>
-using by_topic = std::array<T, observation::topic_count>;
+using by_topic = std::array<T, deployment::observation::topic_count>;
 
 /// Wraps each observer passed to `AdminSession::setObservers` in an `observer_link`, through which the registry
 /// notifies it. This replica's locator resolves indirect proxies.
@@ -21,4 +21,4 @@ using by_topic = std::array<T, observation::topic_count>;
                                                                 const by_topic<Ice::Identity>& observers,
                                                                 const Ice::Current& current);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Identifies the caller that may use the objects of a session.
 ///
@@ -26,11 +26,11 @@ struct session_owner {
   std::string certificate;        ///< the router's certificate, as PEM; empty if it sent none
   std::string route{};            ///< "<client address> via <router address>", or only the router's address
 
-  [[nodiscard]] std::string address() const { return connection ? remote_address(connection) : route; }
+  [[nodiscard]] std::string address() const { return connection ? muster::ice::remote_address(connection) : route; }
 
   [[nodiscard]] bool is_sender_of(const Ice::Current& current) const {
     if (connection) return current.con == connection;
-    return certificate.empty() || peer_certificate(current.con) == certificate;
+    return certificate.empty() || muster::ice::peer_certificate(current.con) == certificate;
   }
 };
 
@@ -59,4 +59,4 @@ class owned_object final : public Ice::DispatchInterceptor {
   const request_callback on_request_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

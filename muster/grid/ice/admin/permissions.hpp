@@ -9,7 +9,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// A permissions verifier's answer about a user who asks for a session.
 struct verdict {
@@ -56,4 +56,4 @@ struct permissions_verifiers {
   std::shared_ptr<ssl_permissions_verifier> admin_ssl;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr const char* facet_name = "Process";
@@ -44,7 +44,7 @@ result<void> open_process_administration(const Ice::CommunicatorPtr& communicato
     return {};
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "cannot listen at Ice.Admin.Endpoints={}: {}", endpoints,
-                to_text(std::current_exception()));
+                muster::ice::to_text(std::current_exception()));
   }
 }
 
@@ -60,4 +60,4 @@ std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr&
   return adapter->createDirectProxy(id)->ice_collocationOptimized(true)->ice_locator(nullptr)->ice_router(nullptr);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Opens the adapter `Ice.Admin` if the operator has set `Ice.Admin.Endpoints`. A `shutdown` request to its `Process`
 /// facet calls `on_shutdown`. This replaces Ice's built-in `Process` facet, which would shut down only the communicator
@@ -23,4 +23,4 @@ namespace muster::ice {
 /// the object, make the process exit yourself after you have sent the reply.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr& communicator);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

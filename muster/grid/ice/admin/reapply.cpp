@@ -15,7 +15,7 @@
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 // How long the master may take to answer one request.
@@ -35,8 +35,7 @@ class change_applier {
                   "external services cannot be changed through IceGrid's interface; apply this change through an "
                   "agent, with --agent");
     }
-    if (services != nullptr && !std::holds_alternative<catalog::report_check>(services->edit) &&
-        !std::holds_alternative<catalog::judge_adapter>(services->edit)) {
+    if (services != nullptr && !catalog::is_health_report(services->edit)) {
       return fail(errc::unsupported,
                   "this service change cannot be reapplied, because it depends on the address of the program that made "
                   "it; that program must repeat it");
@@ -74,7 +73,7 @@ class change_applier {
     } catch (const IceGrid::DeploymentException& exception) {
       return fail(errc::conflict, "{}", exception.reason);
     } catch (const Ice::Exception&) {
-      return fail(errc::conflict, "{}", to_text(std::current_exception()));
+      return fail(errc::conflict, "{}", muster::ice::to_text(std::current_exception()));
     }
   }
 
@@ -122,7 +121,7 @@ class change_applier {
   }
 
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const catalog::encoded_proxy& encoded) const {
-    const auto proxy = to_proxy(communicator_, encoded.content());
+    const auto proxy = muster::ice::to_proxy(communicator_, encoded.content());
     return proxy ? *proxy : nullptr;
   }
 
@@ -135,7 +134,8 @@ class change_applier {
 
 result<std::size_t> reapply(std::span<const catalog::change> changes, const config::property_map& properties,
                             const std::function<void(std::size_t, const result<std::string>&)>& report) {
-  auto new_communicator = make_client_communicator(properties, config::value_of(properties, "Ice.Default.Locator"));
+  auto new_communicator =
+      muster::ice::make_client_communicator(properties, config::value_of(properties, "Ice.Default.Locator"));
   if (!new_communicator) return fail(std::move(new_communicator).error());
   const Ice::CommunicatorHolder holder{*std::move(new_communicator)};
   const auto& communicator = holder.communicator();
@@ -158,4 +158,4 @@ result<std::size_t> reapply(std::span<const catalog::change> changes, const conf
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 #include "muster/config/property_map.hpp"
 #include "muster/grid/catalog/change.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Reapplies, at the master, changes that a replica dropped after a failover because the new master never received
 /// them. It acts as an ordinary client, through `IceGrid::Admin` and `Ice::LocatorRegistry`. It reads
@@ -27,4 +27,4 @@ namespace muster::ice {
                                           const config::property_map& properties,
                                           const std::function<void(std::size_t, const result<std::string>&)>& report);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

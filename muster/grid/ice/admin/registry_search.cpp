@@ -9,7 +9,7 @@
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::chrono::milliseconds registry_connect_timeout{10'000};
@@ -117,8 +117,8 @@ std::shared_ptr<Ice::ObjectPrx> registry_search::connect(const std::shared_ptr<I
                             own_->ice_getIdentity().name != registry_alias;
   auto here = is_connected ? locator_->ice_identity(registry->ice_getIdentity()) : nullptr;
   // Still prefer a secure endpoint, so that the password is not sent in clear text.
-  const bool may_upgrade =
-      here && !is_secure(connection->getEndpoint()) && std::ranges::any_of(registry->ice_getEndpoints(), is_secure);
+  const bool may_upgrade = here && !muster::ice::is_secure(connection->getEndpoint()) &&
+                           std::ranges::any_of(registry->ice_getEndpoints(), muster::ice::is_secure);
   if (here && !may_upgrade) return here;
   try {
     return connect_or_throw({.proxy = registry->ice_preferSecure(true),
@@ -133,4 +133,4 @@ std::shared_ptr<Ice::ObjectPrx> registry_search::connect(const std::shared_ptr<I
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

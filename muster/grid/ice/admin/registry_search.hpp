@@ -12,7 +12,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/ice/peers/peer_request.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// One search for the `Registry` object at which a client logs in. It asks the replica behind the client's locator, and
 /// then each other replica that this locator's endpoints or that replica name. So one replica that hangs, or whose view
@@ -63,4 +63,4 @@ class registry_search {
   bool has_timed_out_{false};
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

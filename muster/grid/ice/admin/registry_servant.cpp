@@ -8,11 +8,11 @@
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
-std::string no_verifier_message(session::session_kind kind, bool is_ssl) {
-  const bool is_admin = kind == session::session_kind::admin;
+std::string no_verifier_message(registry::session::session_kind kind, bool is_ssl) {
+  const bool is_admin = kind == registry::session::session_kind::admin;
   return fmt::format(
       "no {}{}permissions verifier configured, use the property\n`IceGrid.Registry.{}{}PermissionsVerifier' "
       "to configure\na permissions verifier.",
@@ -29,8 +29,8 @@ session_host::open_done reply_as(std::function<void(const std::shared_ptr<Proxy>
 }  // namespace
 
 bool registry_servant::accepts_client_sessions(const exception_callback& exception) const {
-  if (host_->service().current()->role == replication::role::master) return true;
-  const auto master_name = host_->service().current()->last_master_name;
+  if (host_->runtime().current()->role == replication::role::master) return true;
+  const auto master_name = host_->runtime().current()->last_master_name;
   exception(to_permission_denied(fmt::format("client session creation is only allowed with the master registry{}",
                                              master_name.empty() ? "." : fmt::format(", replica '{}'.", master_name))));
   return false;
@@ -38,24 +38,24 @@ bool registry_servant::accepts_client_sessions(const exception_callback& excepti
 
 void registry_servant::createSessionAsync(std::string user, std::string password, client_session_reply response,
                                           exception_callback exception, const Ice::Current& current) {
-  auto on_failed = host_->with_denial_trace(session::session_kind::client, user, std::move(exception));
+  auto on_failed = host_->with_denial_trace(registry::session::session_kind::client, user, std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
-  open_by_password(session::session_kind::client, verifiers_.client, user, password,
+  open_by_password(registry::session::session_kind::client, verifiers_.client, user, password,
                    reply_as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
 }
 
 void registry_servant::createAdminSessionAsync(std::string user, std::string password, admin_session_reply response,
                                                exception_callback exception, const Ice::Current& current) {
-  constexpr auto kind = session::session_kind::admin;
+  constexpr auto kind = registry::session::session_kind::admin;
   auto on_opened = reply_as<IceGrid::AdminSessionPrx>(std::move(response));
   auto on_failed = host_->with_denial_trace(kind, user, std::move(exception));
-  const auto state = host_->service().current();
+  const auto state = host_->runtime().current();
   const auto& tokens = state->view.state.tokens();
   if (verifiers_.admin || tokens.empty()) {
     return open_by_password(kind, verifiers_.admin, user, password, std::move(on_opened), std::move(on_failed),
                             current);
   }
-  const auto* token = tokens.get(os::hash_of_token(password));
+  const auto* token = tokens.get(daemon::hash_of_token(password));
   if (token == nullptr || token->content.right != "admin") {
     return on_failed(to_permission_denied("the password must be a token with the right 'admin'"));
   }
@@ -69,9 +69,9 @@ void registry_servant::createSessionFromSecureConnectionAsync(client_session_rep
                                                               exception_callback exception,
                                                               const Ice::Current& current) {
   auto on_failed =
-      host_->with_denial_trace(session::session_kind::client, subject_of(current.con), std::move(exception));
+      host_->with_denial_trace(registry::session::session_kind::client, subject_of(current.con), std::move(exception));
   if (!accepts_client_sessions(on_failed)) return;
-  open_by_certificate(session::session_kind::client, verifiers_.client_ssl,
+  open_by_certificate(registry::session::session_kind::client, verifiers_.client_ssl,
                       reply_as<IceGrid::SessionPrx>(std::move(response)), std::move(on_failed), current);
 }
 
@@ -79,11 +79,13 @@ void registry_servant::createAdminSessionFromSecureConnectionAsync(admin_session
                                                                    exception_callback exception,
                                                                    const Ice::Current& current) {
   open_by_certificate(
-      session::session_kind::admin, verifiers_.admin_ssl, reply_as<IceGrid::AdminSessionPrx>(std::move(response)),
-      host_->with_denial_trace(session::session_kind::admin, subject_of(current.con), std::move(exception)), current);
+      registry::session::session_kind::admin, verifiers_.admin_ssl,
+      reply_as<IceGrid::AdminSessionPrx>(std::move(response)),
+      host_->with_denial_trace(registry::session::session_kind::admin, subject_of(current.con), std::move(exception)),
+      current);
 }
 
-void registry_servant::open_by_password(session::session_kind kind,
+void registry_servant::open_by_password(registry::session::session_kind kind,
                                         const std::shared_ptr<permissions_verifier>& verifier, const std::string& user,
                                         const std::string& password, open_done on_opened, exception_callback on_failed,
                                         const Ice::Current& current) {
@@ -103,7 +105,7 @@ void registry_servant::open_by_password(session::session_kind kind,
           const result<verdict>& decision) { self->handle_verdict(decision, request, on_opened, on_failed); });
 }
 
-void registry_servant::open_by_certificate(session::session_kind kind,
+void registry_servant::open_by_certificate(registry::session::session_kind kind,
                                            const std::shared_ptr<ssl_permissions_verifier>& verifier,
                                            open_done on_opened, exception_callback on_failed,
                                            const Ice::Current& current) {
@@ -118,7 +120,7 @@ void registry_servant::open_by_certificate(session::session_kind kind,
   }
   // The user's name is the subject of the certificate.
   auto user = subject_of(current.con);
-  if (user.empty() && kind == session::session_kind::client) {
+  if (user.empty() && kind == registry::session::session_kind::client) {
     on_failed(to_permission_denied("empty user DN"));
     return;
   }
@@ -158,4 +160,4 @@ void registry_servant::getACMTimeoutAsync(std::function<void(int)> response, exc
   response(current.con ? current.con->getACM().timeout : 0);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 #include "muster/grid/ice/admin/permissions.hpp"
 #include "muster/grid/ice/admin/session_host.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Serves `IceGrid::Registry`, which makes sessions. The object is named `Registry` on the master, and
 /// `Registry-<replica>` in any role.
@@ -39,11 +39,12 @@ class registry_servant final : public IceGrid::Registry, public std::enable_shar
 
   /// Only the master makes client sessions. On a slave, this function passes a denial to `exception` and returns false.
   [[nodiscard]] bool accepts_client_sessions(const exception_callback& exception) const;
-  void open_by_password(session::session_kind kind, const std::shared_ptr<permissions_verifier>& verifier,
+  void open_by_password(registry::session::session_kind kind, const std::shared_ptr<permissions_verifier>& verifier,
                         const std::string& user, const std::string& password, open_done on_opened,
                         exception_callback on_failed, const Ice::Current& current);
-  void open_by_certificate(session::session_kind kind, const std::shared_ptr<ssl_permissions_verifier>& verifier,
-                           open_done on_opened, exception_callback on_failed, const Ice::Current& current);
+  void open_by_certificate(registry::session::session_kind kind,
+                           const std::shared_ptr<ssl_permissions_verifier>& verifier, open_done on_opened,
+                           exception_callback on_failed, const Ice::Current& current);
   void handle_verdict(const result<verdict>& decision, session_host::open_request request, open_done on_opened,
                       const exception_callback& on_failed);
 
@@ -52,4 +53,4 @@ class registry_servant final : public IceGrid::Registry, public std::enable_shar
   const Ice::ObjectAdapterPtr adapter_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

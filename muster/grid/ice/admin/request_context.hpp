@@ -2,7 +2,7 @@
 
 /// Keys and values of the Ice context, with which `muster app` passes options that `IceGrid::Admin` has no parameters
 /// for. IceGrid ignores them.
-namespace muster::ice::request_context {
+namespace muster::grid::ice::request_context {
 
 /// Set when adding or syncing an application. The change then fails unless each connected node confirms that the
 /// application's servers match the descriptor. The value says whether a server gets changed properties while it runs
@@ -25,4 +25,4 @@ inline constexpr const char* force = "Muster.Force";
 /// expects.
 inline constexpr const char* seen_nodes = "Muster.SeenNodes";
 
-}  // namespace muster::ice::request_context
+}  // namespace muster::grid::ice::request_context

@@ -6,7 +6,7 @@
 #include "muster/grid/registry/clients/allocations.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 /// How long a session survives after its Glacier2 router has closed the connection gracefully. It is long because an
@@ -35,7 +35,7 @@ void destroy_router_session(const std::shared_ptr<Glacier2::SessionControlPrx>& 
 
 }  // namespace
 
-routed_session::routed_session(ports dependencies, session::session_id id, std::string user,
+routed_session::routed_session(ports dependencies, registry::session::session_id id, std::string user,
                                const session_router& router)
     : ports_{std::move(dependencies)},
       id_{id},
@@ -52,7 +52,7 @@ void routed_session::handle_request(const Ice::ConnectionPtr& connection) {
 
 void routed_session::record_request(const Ice::ConnectionPtr& connection) {
   if (has_ended_) return;
-  ports_.service.sessions().renew({id_});
+  ports_.runtime.sessions().renew({id_});
   has_missed_ping_ = false;
   give_up_at_ = instant_never;
   if (!connection || connection == connection_) return;
@@ -71,7 +71,7 @@ void routed_session::handle_closed(const Ice::ConnectionPtr& connection) {
   ports_.watch->remove(std::exchange(connection_, nullptr), id_);
   if (control_) return ping();
   give_up_at_ = strand().now() + (was_closed_gracefully(connection) ? timeout_after_graceful_close : check_interval_);
-  ports_.service.sessions().renew({id_});
+  ports_.runtime.sessions().renew({id_});
 }
 
 // --- Checks that the router still has the session ---
@@ -93,9 +93,9 @@ void routed_session::ping() {
   try {
     control_->ice_invocationTimeout(static_cast<int>(timeout.count()))
         ->ice_pingAsync([report] { report({}); },
-                        [report](const std::exception_ptr& exception) { report(to_text(exception)); });
+                        [report](const std::exception_ptr& exception) { report(muster::ice::to_text(exception)); });
   } catch (const Ice::LocalException&) {
-    report(to_text(std::current_exception()));
+    report(muster::ice::to_text(std::current_exception()));
   }
 }
 
@@ -112,7 +112,7 @@ void routed_session::give_up(event warning, const std::string& reason) {
   if (std::exchange(has_ended_, true)) return;
   ports_.log.write(
       warning.with("user", user_).with("message", "a session through Glacier2 was closed, because " + reason));
-  ports_.service.sessions().destroy(id_, [](const result<void>&) {});
+  ports_.runtime.sessions().destroy(id_, [](const result<void>&) {});
   destroy_router_session(control_);
 }
 
@@ -126,7 +126,7 @@ void routed_session::handle_ended() {
 
 // --- Filters ---
 
-void routed_session::enable_filters(session::filter_entries permanent_entries) {
+void routed_session::enable_filters(registry::session::filter_entries permanent_entries) {
   if (!control_) {
     ports_.log.write(event{severity::warning, "router_without_filters"}
                          .with("user", user_)
@@ -138,8 +138,8 @@ void routed_session::enable_filters(session::filter_entries permanent_entries) {
   filter_updates::ports filter_ports{
       .strand = strand(),
       .control = control_,
-      .allocated_entries = [&service = ports_.service,
-                            id = id_] { return service.allocation_service().allowed_entries_of(id); },
+      .allocated_entries = [&runtime = ports_.runtime,
+                            id = id_] { return runtime.allocation_service().allowed_entries_of(id); },
       .on_failed =
           [weak = weak_from_this()](const error& cause) {
             if (const auto self = weak.lock()) {
@@ -155,4 +155,4 @@ void routed_session::update_filters(filter_updates::update_done done) {
   if (done) done({});
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -5,9 +5,9 @@
 
 #include "muster/grid/ice/admin/connection_watch.hpp"
 #include "muster/grid/ice/admin/filter_updates.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// The Glacier2 router that has asked for a session.
 struct session_router {
@@ -27,14 +27,14 @@ struct session_router {
 /// All member functions but `handle_request` must be called on the strand. None of them waits for the router.
 class routed_session : public std::enable_shared_from_this<routed_session> {
  public:
-  /// This object's dependencies. `service` and `log` must live until Ice has run its last callback.
+  /// This object's dependencies. `runtime` and `log` must live until Ice has run its last callback.
   struct ports {
-    registry::service& service;
+    registry::replica_runtime& runtime;
     event_log& log;
     std::shared_ptr<connection_watch> watch;
   };
 
-  routed_session(ports dependencies, session::session_id id, std::string user, const session_router& router);
+  routed_session(ports dependencies, registry::session::session_id id, std::string user, const session_router& router);
 
   /// Records a request from the router: renews the session, and watches the request's connection.
   void record_request(const Ice::ConnectionPtr& connection);
@@ -47,7 +47,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
 
   /// Restricts the client to the objects that `permanent_entries` match and those that the session has allocated.
   /// The restriction reaches the router with the next `update_filters`.
-  void enable_filters(session::filter_entries permanent_entries);
+  void enable_filters(registry::session::filter_entries permanent_entries);
   /// Brings the router's filters up to date, and then calls `done`, which may be empty. A failure ends the session.
   /// If filters are not enabled, this function succeeds immediately.
   void update_filters(filter_updates::update_done done);
@@ -58,10 +58,10 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   /// Retries a failed ping of the router once, and then ends the session. `failure` is empty if the ping succeeded.
   void handle_ping_outcome(const std::string& failure);
   void give_up(event warning, const std::string& reason);
-  [[nodiscard]] executor& strand() const noexcept { return ports_.service.strand(); }
+  [[nodiscard]] executor& strand() const noexcept { return ports_.runtime.strand(); }
 
   const ports ports_;
-  const session::session_id id_;
+  const registry::session::session_id id_;
   const std::string user_;
   const std::shared_ptr<Glacier2::SessionControlPrx> control_;
   const duration check_interval_;
@@ -73,4 +73,4 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   bool has_ended_{false};
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

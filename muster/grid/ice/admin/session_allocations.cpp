@@ -7,7 +7,7 @@
 #include "muster/grid/registry/clients/allocations.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 std::exception_ptr to_allocation_exception(const error& cause, const Ice::Identity& id) {
@@ -20,13 +20,13 @@ std::exception_ptr to_allocation_exception(const error& cause, const Ice::Identi
 
 void client_session_servant::allocateObjectByIdAsync(Ice::Identity id, object_reply response,
                                                      exception_callback exception, const Ice::Current&) {
-  host_->service().allocation_service().allocate(session_.id, id, allocation_timeout_,
+  host_->runtime().allocation_service().allocate(session_.id, id, allocation_timeout_,
                                                  allocation_callback(id, std::move(response), std::move(exception)));
 }
 
 void client_session_servant::allocateObjectByTypeAsync(std::string type, object_reply response,
                                                        exception_callback exception, const Ice::Current&) {
-  host_->service().allocation_service().allocate(
+  host_->runtime().allocation_service().allocate(
       session_.id, std::move(type), allocation_timeout_,
       allocation_callback(/*id=*/{}, std::move(response), std::move(exception)));
 }
@@ -38,7 +38,7 @@ void client_session_servant::releaseObjectAsync(Ice::Identity id, done response,
     if (!outcome) return exception(to_allocation_exception(outcome.error(), id));
     self->trace_and_respond(event{severity::info, "object_released"}, id, response, exception);
   };
-  host_->service().allocation_service().release(session_.id, id, std::move(respond));
+  host_->runtime().allocation_service().release(session_.id, id, std::move(respond));
 }
 
 void client_session_servant::setAllocationTimeoutAsync(int timeout, done response, exception_callback,
@@ -53,7 +53,7 @@ std::function<void(const result<bytes>&)> client_session_servant::allocation_cal
   return [self = shared_from_this(), id, response = std::move(response),
           exception = std::move(exception)](const result<bytes>& encoded) {
     if (!encoded) return exception(to_allocation_exception(encoded.error(), id));
-    const auto proxy = to_proxy(self->host_->communicator(), *encoded);
+    const auto proxy = muster::ice::to_proxy(self->host_->communicator(), *encoded);
     if (!proxy) return exception(to_allocation_exception(proxy.error(), id));
     const auto respond = [response, object = *proxy] { response(object); };
     self->trace_and_respond(event{severity::info, "object_allocated"}, (*proxy)->ice_getIdentity(), respond, exception);
@@ -73,4 +73,4 @@ void client_session_servant::trace_and_respond(event trace, const Ice::Identity&
   });
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

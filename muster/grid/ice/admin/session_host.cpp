@@ -12,7 +12,7 @@
 #include "muster/grid/registry/clients/allocations.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 Ice::Identity new_identity(const std::string& instance) { return {Ice::generateUUID(), instance}; }
@@ -31,11 +31,11 @@ struct session_host::session_objects {
   std::shared_ptr<routed_session> routed;  // null unless the session was made through a Glacier2 router
 
   // The identities and categories that a Glacier2 router lets the client call for as long as the session lasts.
-  [[nodiscard]] session::filter_entries permanent_filter_entries(const std::string& instance) const {
+  [[nodiscard]] registry::session::filter_entries permanent_filter_entries(const std::string& instance) const {
     using registry::process_kind;
-    using session::filter_kind;
-    session::filter_entries entries{{filter_kind::identity, "Query", instance},
-                                    {filter_kind::identity, session.name, session.category}};
+    using registry::session::filter_kind;
+    registry::session::filter_entries entries{{filter_kind::identity, "Query", instance},
+                                              {filter_kind::identity, session.name, session.category}};
     if (!admin) return entries;
     entries.insert({filter_kind::identity, admin->name, admin->category});
     entries.insert({filter_kind::category, session.name});  // the category of the session's file iterators
@@ -65,14 +65,14 @@ struct session_host::session_objects {
 // succeeded.
 struct session_host::session_state {
   open_request request;
-  session::session_id id{};
+  registry::session::session_id id{};
   session_objects objects;
 };
 
 session_host::session_host(const servant_context& context, std::shared_ptr<registry::administration> administration)
     : settings_{context.settings},
       communicator_{context.communicator},
-      service_{context.service},
+      runtime_{context.runtime},
       administration_{std::move(administration)},
       router_{admin_router::serve(context, administration_)},
       server_adapter_{context.server},
@@ -81,18 +81,20 @@ session_host::session_host(const servant_context& context, std::shared_ptr<regis
       log_{context.log},
       watch_{std::make_shared<connection_watch>(sessions(), session_timeout())} {}
 
-void session_host::trace(std::string_view event_name, session::session_kind kind, const std::string& user) const {
+void session_host::trace(std::string_view event_name, registry::session::session_kind kind,
+                         const std::string& user) const {
   if (settings_.trace.session < 1) return;
-  log_.write(event{severity::info, event_name}.with("kind", session::to_string(kind)).with("user", user));
+  log_.write(event{severity::info, event_name}.with("kind", registry::session::to_string(kind)).with("user", user));
 }
 
-session_host::exception_callback session_host::with_denial_trace(session::session_kind kind, const std::string& user,
+session_host::exception_callback session_host::with_denial_trace(registry::session::session_kind kind,
+                                                                 const std::string& user,
                                                                  exception_callback on_failed) {
   if (settings_.trace.session < 1) return on_failed;
   return
       [self = shared_from_this(), kind, user, on_failed = std::move(on_failed)](const std::exception_ptr& exception) {
         self->log_.write(event{severity::info, "session_denied"}
-                             .with("kind", session::to_string(kind))
+                             .with("kind", registry::session::to_string(kind))
                              .with("user", user)
                              .with("message", to_denial_text(exception)));
         on_failed(exception);
@@ -113,10 +115,10 @@ std::shared_ptr<Ice::Object> session_host::with_keep_alive(std::shared_ptr<Ice::
 void session_host::open(open_request request, open_done on_opened, exception_callback on_failed) {
   // Client sessions need the master, and `master_name` is empty if this master has stepped down. A new session would
   // then end immediately, and the client would not learn why. So refuse the session here, with the reason.
-  if (const auto replica_state = service_.current();
-      request.kind == session::session_kind::client && replica_state->master_name.empty()) {
+  if (const auto replica_state = runtime_.current();
+      request.kind == registry::session::session_kind::client && replica_state->master_name.empty()) {
     return on_failed(to_permission_denied("client session creation is only allowed with the master registry: " +
-                                          replica_state->trouble));
+                                          replica_state->status_message));
   }
   session_objects objects{request.adapter, new_identity(settings_.instance_name)};
   const auto state = std::make_shared<session_state>(session_state{std::move(request), /*id=*/{}, std::move(objects)});
@@ -132,33 +134,34 @@ void session_host::open(open_request request, open_done on_opened, exception_cal
     create_request.timeout = router->check_interval;
     create_request.on_timeout = [state] { state->objects.routed->handle_session_timeout(); };
   }
-  sessions().create(std::move(create_request), [self, state, on_opened = std::move(on_opened),
-                                                on_failed = std::move(on_failed)](result<session::session_id> id) {
-    if (!id) return on_failed(to_permission_denied(id.error().message));
-    state->id = *id;
-    try {
-      self->begin(*state, on_opened, on_failed);
-    } catch (const Ice::LocalException&) {
-      self->sessions().destroy(*id, [](const result<void>&) {});
-      on_failed(std::current_exception());
-    }
-  });
+  sessions().create(std::move(create_request),
+                    [self, state, on_opened = std::move(on_opened),
+                     on_failed = std::move(on_failed)](result<registry::session::session_id> id) {
+                      if (!id) return on_failed(to_permission_denied(id.error().message));
+                      state->id = *id;
+                      try {
+                        self->begin(*state, on_opened, on_failed);
+                      } catch (const Ice::LocalException&) {
+                        self->sessions().destroy(*id, [](const result<void>&) {});
+                        on_failed(std::current_exception());
+                      }
+                    });
 }
 
 void session_host::begin(session_state& state, const open_done& on_opened, const exception_callback& on_failed) {
   const auto& request = state.request;
-  const bool is_client = request.kind == session::session_kind::client;
+  const bool is_client = request.kind == registry::session::session_kind::client;
   trace("session_created", request.kind, request.user);
   auto& routed = state.objects.routed;
   registry::allocations::change_handler on_allocations_changed;
   if (request.router) {
-    routed = std::make_shared<routed_session>(routed_session::ports{service_, log_, watch_}, state.id, request.user,
+    routed = std::make_shared<routed_session>(routed_session::ports{runtime_, log_, watch_}, state.id, request.user,
                                               *request.router);
     routed->record_request(request.router->connection);
     on_allocations_changed = [routed](const auto& effects) { routed->update_filters([effects](const auto&) {}); };
   }
   if (is_client) {
-    service_.allocation_service().handle_created(state.id, request.user, std::move(on_allocations_changed));
+    runtime_.allocation_service().handle_created(state.id, request.user, std::move(on_allocations_changed));
   }
   const auto proxy = add_objects({state.id, request.user, request.owner.address()}, request, state.objects);
   if (request.owner.connection) watch_->add_client(request.owner.connection, state.id);
@@ -175,15 +178,15 @@ void session_host::end(session_state& state) {
   const auto& request = state.request;
   if (request.owner.connection) watch_->remove(request.owner.connection, state.id);
   state.objects.remove_all();
-  service_.observers().remove(state.id);
-  service_.allocation_service().handle_ended(state.id);
+  runtime_.observers().remove(state.id);
+  runtime_.allocation_service().handle_ended(state.id);
   if (state.objects.routed) state.objects.routed->handle_ended();
   trace("session_ended", request.kind, request.user);
 }
 
 std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::requester& session,
                                                           const open_request& request, session_objects& objects) {
-  const bool is_traced = settings_.trace.admin > 0 && request.kind == session::session_kind::admin;
+  const bool is_traced = settings_.trace.admin > 0 && request.kind == registry::session::session_kind::admin;
   const owned_object::request_callback on_request = [watch = watch_, routed = objects.routed, is_traced, &log = log_,
                                                      user = request.user](const Ice::Current& current) {
     routed ? routed->handle_request(current.con) : watch->handle_request(current);
@@ -195,10 +198,10 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
     const auto proxy = request.adapter->add(std::make_shared<owned_object>(request.owner, object, on_request), id);
     // If a Glacier2 router has sent a certificate, the session's objects accept only requests with that certificate.
     // The router can send it only over TLS, so the router's proxies must have only TLS endpoints.
-    return request.owner.certificate.empty() ? proxy : with_secure_endpoints_only(proxy);
+    return request.owner.certificate.empty() ? proxy : muster::ice::with_secure_endpoints_only(proxy);
   };
   const auto self = shared_from_this();
-  if (request.kind == session::session_kind::client) {
+  if (request.kind == registry::session::session_kind::client) {
     return add(std::make_shared<client_session_servant>(self, session, objects.routed), objects.session);
   }
   objects.admin = new_identity(settings_.instance_name);
@@ -212,4 +215,4 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
   return add(std::make_shared<admin_session_servant>(self, session, admin, objects.access), objects.session);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

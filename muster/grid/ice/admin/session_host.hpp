@@ -17,7 +17,7 @@
 #include "muster/grid/ice/locate/registry_host.hpp"
 #include "muster/grid/registry/admin/administration.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 class admin_router;
 
@@ -28,7 +28,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   session_host(const servant_context& context, std::shared_ptr<registry::administration> administration);
 
   struct open_request {
-    session::session_kind kind{};
+    registry::session::session_kind kind{};
     std::string user;
     Ice::ObjectAdapterPtr adapter;  ///< serves the session's objects
     session_owner owner;            ///< the connection or Glacier2 router that may call the session's objects
@@ -43,17 +43,17 @@ class session_host : public std::enable_shared_from_this<session_host> {
   void open(open_request request, open_done on_opened, exception_callback on_failed);
 
   /// Wraps `on_failed`. If `Trace.Session` is on, the wrapper first logs why the user is denied a session.
-  [[nodiscard]] exception_callback with_denial_trace(session::session_kind kind, const std::string& user,
+  [[nodiscard]] exception_callback with_denial_trace(registry::session::session_kind kind, const std::string& user,
                                                      exception_callback on_failed);
 
   /// Wraps `servant`, so that each request to it keeps alive the sessions of the connection on which the request came.
   [[nodiscard]] std::shared_ptr<Ice::Object> with_keep_alive(std::shared_ptr<Ice::Object> servant) const;
 
   [[nodiscard]] const std::shared_ptr<connection_watch>& connections() const noexcept { return watch_; }
-  [[nodiscard]] registry::service& service() const noexcept { return service_; }
-  [[nodiscard]] registry::session_registry& sessions() const noexcept { return service_.sessions(); }
+  [[nodiscard]] registry::replica_runtime& runtime() const noexcept { return runtime_; }
+  [[nodiscard]] registry::session_registry& sessions() const noexcept { return runtime_.sessions(); }
   [[nodiscard]] registry::administration& administration() const noexcept { return *administration_; }
-  [[nodiscard]] const config::registry_settings& settings() const noexcept { return settings_; }
+  [[nodiscard]] const daemon::registry_settings& settings() const noexcept { return settings_; }
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() const noexcept { return communicator_; }
   /// The servant that forwards requests to `Ice.Admin` objects. It is not a Glacier2 router.
   [[nodiscard]] admin_router& router() const noexcept { return *router_; }
@@ -76,11 +76,11 @@ class session_host : public std::enable_shared_from_this<session_host> {
   void end(session_state& state);
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> add_objects(const registry::requester& session,
                                                             const open_request& request, session_objects& objects);
-  void trace(std::string_view event_name, session::session_kind kind, const std::string& user) const;
+  void trace(std::string_view event_name, registry::session::session_kind kind, const std::string& user) const;
 
-  const config::registry_settings& settings_;
+  const daemon::registry_settings& settings_;
   const Ice::CommunicatorPtr communicator_;
-  registry::service& service_;
+  registry::replica_runtime& runtime_;
   const std::shared_ptr<registry::administration> administration_;
   const std::shared_ptr<admin_router> router_;
   const Ice::ObjectAdapterPtr server_adapter_;
@@ -91,4 +91,4 @@ class session_host : public std::enable_shared_from_this<session_host> {
   api_handler api_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

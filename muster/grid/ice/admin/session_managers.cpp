@@ -8,7 +8,7 @@
 
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using session_reply = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
@@ -19,14 +19,14 @@ using failure_callback = std::function<void(std::exception_ptr)>;
 constexpr duration default_check_interval = std::chrono::seconds{30};
 
 session_owner router_as_owner(const Ice::Current& current) {
-  auto address_text = remote_address(current.con);
+  auto address_text = muster::ice::remote_address(current.con);
   // Include the client's address, which the router passes on if it has `Glacier2.AddConnectionContext` set.
   const auto host = current.ctx.find("_con.remoteAddress");
   const auto port = current.ctx.find("_con.remotePort");
   if (host != current.ctx.end() && port != current.ctx.end()) {
     address_text = fmt::format("{}:{} via {}", host->second, port->second, address_text);
   }
-  return {/*connection=*/nullptr, peer_certificate(current.con), std::move(address_text)};
+  return {/*connection=*/nullptr, muster::ice::peer_certificate(current.con), std::move(address_text)};
 }
 
 std::exception_ptr cannot_create(const std::string& reason) {
@@ -98,7 +98,7 @@ void session_manager::createAsync(std::string user, std::shared_ptr<Glacier2::Se
 void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Glacier2::SessionControlPrx> control,
                                       session_reply response, failure_callback exception, const Ice::Current& current) {
   auto user = subject_in(info);
-  if (!user || (user->empty() && kind_ == session::session_kind::client)) {
+  if (!user || (user->empty() && kind_ == registry::session::session_kind::client)) {
     const auto on_failed = host_->with_denial_trace(kind_, "", std::move(exception));
     on_failed(cannot_create(user ? "empty user DN" : user.error().message));
     return;
@@ -107,4 +107,4 @@ void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Gl
                                  {current.con, std::move(control)}, std::move(response), std::move(exception));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 
 #include "muster/grid/ice/admin/administration.test.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using Glacier2::CannotCreateSessionException;
@@ -135,7 +135,7 @@ TEST_F(session_managers, refuse_a_session_if_the_router_does_not_answer) {
   EXPECT_THAT(reason_of<CannotCreateSessionException>(
                   [&] { (void)manager("AdminSessionManager")->create("joe", unreachable_control); }),
               HasSubstr("ConnectionRefused"));
-  EXPECT_EQ(master_.replica.metrics.sessions[metrics::session_kind::admin].value(), 0);
+  EXPECT_EQ(master_.replica.metrics.sessions[daemon::metrics::session_kind::admin].value(), 0);
 }
 
 TEST_F(session_managers, refuse_a_certificate_that_cannot_be_read) {
@@ -158,4 +158,4 @@ TEST(session_managers_of_a_slave, serve_administrators_only) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

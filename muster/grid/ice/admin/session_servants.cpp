@@ -6,7 +6,7 @@
 #include "muster/grid/ice/admin/observer_links.hpp"
 #include "muster/grid/registry/clients/allocations.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 template <typename Exception, typename... Args>
@@ -69,7 +69,7 @@ void admin_session_servant::setObserversAsync(std::shared_ptr<IceGrid::RegistryO
                                               exception_callback exception, const Ice::Current& current) {
   auto links = link_observers(*host_, {std::move(registries), std::move(nodes), std::move(applications),
                                        std::move(adapters), std::move(objects)});
-  host_->service().observers().set(session_, std::move(links),
+  host_->runtime().observers().set(session_, std::move(links),
                                    session_reply_callback(std::move(response), std::move(exception), current));
 }
 
@@ -81,7 +81,7 @@ void admin_session_servant::setObserversByIdentityAsync(Ice::Identity registries
       *host_,
       {std::move(registries), std::move(nodes), std::move(applications), std::move(adapters), std::move(objects)},
       current);
-  host_->service().observers().set(session_, std::move(links),
+  host_->runtime().observers().set(session_, std::move(links),
                                    session_reply_callback(std::move(response), std::move(exception), current));
 }
 
@@ -105,7 +105,7 @@ void client_session_servant::destroyAsync(done response, exception_callback exce
   auto reply = session_reply_callback(std::move(response), std::move(exception), current);
   host_->sessions().destroy(session_.id, [self = shared_from_this(), reply](const result<void>& outcome) {
     if (!outcome) return reply(outcome);
-    self->host_->service().allocation_service().await_end(self->session_.id, [self, reply] {
+    self->host_->runtime().allocation_service().await_end(self->session_.id, [self, reply] {
       // Ignore a failed filter update: an unreachable router is usually ending its own session.
       self->routed_ ? self->routed_->update_filters([reply](const result<void>&) { reply({}); }) : reply({});
     });
@@ -116,4 +116,4 @@ void client_session_servant::keepAliveAsync(done response, exception_callback ex
   host_->sessions().keep_alive(session_.id, session_reply_callback(std::move(response), std::move(exception), current));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/grid/ice/admin/admin_access.hpp"
 #include "muster/grid/ice/admin/session_host.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// An administrator's session. An `owned_object` wraps this servant and checks who may call it. When the session ends,
 /// the servant is removed, so later calls throw `Ice::ObjectNotExistException`.
@@ -103,4 +103,4 @@ class client_session_servant final : public IceGrid::Session,
   std::atomic<duration> allocation_timeout_{duration{-1}};  ///< negative means no timeout
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,15 +4,15 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 void probe_type(std::shared_ptr<Ice::ObjectPrx> object, const std::shared_ptr<Ice::LocatorPrx>& locator, int timeout_ms,
                 std::function<void(result<std::string> type)> done) {
   const auto shared_done = std::make_shared<std::function<void(result<std::string>)>>(std::move(done));
   const auto proxy_text = object->ice_toString();
   const auto on_failed = [shared_done, proxy_text](const std::exception_ptr& exception) {
-    (*shared_done)(
-        fail(errc::unavailable, "failed to invoke ice_id() on proxy `{}':\n{}", proxy_text, to_text(exception)));
+    (*shared_done)(fail(errc::unavailable, "failed to invoke ice_id() on proxy `{}':\n{}", proxy_text,
+                        muster::ice::to_text(exception)));
   };
   try {
     auto target = object->ice_twoway()->ice_locator(locator)->ice_invocationTimeout(timeout_ms);
@@ -23,4 +23,4 @@ void probe_type(std::shared_ptr<Ice::ObjectPrx> object, const std::shared_ptr<Ic
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Asks an object for its most derived type (`ice_id`), which `Admin::addObject` stores with the object. Does not
 /// block. `done` is called once, within `timeout_ms`, on one of Ice's threads. If Ice cannot begin the request, `done`
@@ -16,4 +16,4 @@ namespace muster::ice {
 void probe_type(std::shared_ptr<Ice::ObjectPrx> object, const std::shared_ptr<Ice::LocatorPrx>& locator, int timeout_ms,
                 std::function<void(result<std::string> type)> done);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
@@ -55,7 +55,7 @@ void report_exception(const std::exception_ptr& exception, const verdict_done& d
   } catch (const Glacier2::PermissionDeniedException& denial) {
     done(verdict{/*is_allowed=*/false, denial.reason});
   } catch (...) {
-    done(fail(to_error(exception)));
+    done(fail(muster::ice::to_error(exception)));
   }
 }
 
@@ -108,7 +108,7 @@ class remote_ssl_verifier final : public ssl_permissions_verifier {
 
 class verifier_factory {
  public:
-  verifier_factory(const Ice::CommunicatorPtr& communicator, const config::registry_settings& settings,
+  verifier_factory(const Ice::CommunicatorPtr& communicator, const daemon::registry_settings& settings,
                    const verifier_sources& sources)
       : communicator_{communicator}, settings_{settings}, sources_{sources} {}
 
@@ -149,7 +149,7 @@ class verifier_factory {
                   property, proxy_text, settings_.instance_name);
     } catch (const Ice::Exception&) {
       return fail(errc::invalid_argument, "{}={} is not a valid proxy: {}", property, proxy_text,
-                  to_text(std::current_exception()));
+                  muster::ice::to_text(std::current_exception()));
     }
   }
 
@@ -168,14 +168,14 @@ class verifier_factory {
   }
 
   const Ice::CommunicatorPtr& communicator_;
-  const config::registry_settings& settings_;
+  const daemon::registry_settings& settings_;
   const verifier_sources& sources_;
 };
 
 }  // namespace
 
 result<permissions_verifiers> make_verifiers(const Ice::CommunicatorPtr& communicator,
-                                             const config::registry_settings& settings,
+                                             const daemon::registry_settings& settings,
                                              const verifier_sources& sources) {
   const verifier_factory factory{communicator, settings, sources};
   const auto& clients = settings.client_permissions;
@@ -217,7 +217,7 @@ result<Glacier2::SSLInfo> ssl_info_of(const Ice::ConnectionPtr& connection) {
     return out;
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "the client's connection closed before its TLS details could be read: {}",
-                to_text(std::current_exception()));
+                muster::ice::to_text(std::current_exception()));
   }
 }
 
@@ -234,4 +234,4 @@ std::string subject_of(const Ice::ConnectionPtr& connection) {
   return {};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/admin/permissions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Checks a user against a password file. It does not block, and calls `done` once, on any thread. An empty
 /// `password_check` means that no file is configured.
@@ -31,7 +31,7 @@ struct verifier_sources {
 /// corresponding password file from `sources` is used instead. If a proxy cannot be parsed, this function fails with
 /// `invalid_argument` and names the property.
 [[nodiscard]] result<permissions_verifiers> make_verifiers(const Ice::CommunicatorPtr& communicator,
-                                                           const config::registry_settings& settings,
+                                                           const daemon::registry_settings& settings,
                                                            const verifier_sources& sources);
 
 /// A connection's addresses, cipher and certificates. Fails with `unsupported` for a connection without TLS.
@@ -40,4 +40,4 @@ struct verifier_sources {
 /// The subject of the peer's certificate as a distinguished name; empty without TLS or certificate.
 [[nodiscard]] std::string subject_of(const Ice::ConnectionPtr& connection);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 
 #include "muster/grid/ice/admin/verifiers.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 /// A verifier outside the registry. The user's name decides how it answers.
@@ -93,7 +93,7 @@ class verifiers : public ::testing::Test {
   const Ice::CommunicatorHolder communicator_holder_{without_warnings()};
   Ice::ObjectAdapterPtr adapter_;
   std::shared_ptr<Ice::ObjectPrx> verifier_proxy_;
-  config::registry_settings settings_;
+  daemon::registry_settings settings_;
   verifier_sources sources_;
 };
 
@@ -197,4 +197,4 @@ TEST_F(verifiers, get_no_ssl_info_for_a_connection_without_tls) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 
 #include "muster/grid/node/protocol/peer_texts.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Serves as the locator of an empty replica that waits to bootstrap a grid. It tells other replicas this replica's
 /// internal endpoints, so that they can learn that it is empty. It rejects all other requests, because it has no data.
@@ -32,7 +32,7 @@ class bootstrap_servant final : public Ice::Locator {
 
  private:
   [[noreturn]] void refuse() const {
-    throw Ice::UnknownException{__FILE__, __LINE__, node_protocol::empty_replica_text(replica_name_)};
+    throw Ice::UnknownException{__FILE__, __LINE__, node::protocol::empty_replica_text(replica_name_)};
   }
 
   const std::string replica_name_;
@@ -40,4 +40,4 @@ class bootstrap_servant final : public Ice::Locator {
   const Ice::ObjectAdapterPtr internal_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 #include "muster/grid/locator/replies.hpp"
 #include "muster/ice/base/reply_size.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 object_types::object_types(std::string most_derived, std::initializer_list<std::string> bases)
     : most_derived_{std::move(most_derived)}, type_ids_{bases} {
@@ -63,14 +63,14 @@ void fail_dispatch(IceInternal::IncomingAsync& incoming, const error& cause) {
 }
 
 void warn_if_large_reply(const bytes& reply, const Ice::Current& current) {
-  if (is_large_reply(reply.size())) {
-    log_if_large_reply(current.adapter->getCommunicator(), current.operation, reply.size());
+  if (muster::ice::is_large_reply(reply.size())) {
+    muster::ice::log_if_large_reply(current.adapter->getCommunicator(), current.operation, reply.size());
   }
 }
 
 bool byte_servant::ice_invoke(std::pair<const Ice::Byte*, const Ice::Byte*> in, std::vector<Ice::Byte>& out,
                               const Ice::Current& current) {
-  const byte_view params = to_view(in);
+  const byte_view params = muster::ice::to_view(in);
   switch (answer(current.operation, params, out)) {
     case reply_kind::reply: warn_if_large_reply(out, current); return true;
     case reply_kind::user_exception: return false;
@@ -80,4 +80,4 @@ bool byte_servant::ice_invoke(std::pair<const Ice::Byte*, const Ice::Byte*> in, 
   return true;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -13,7 +13,7 @@
 #include "muster/grid/locator/requests.hpp"
 #include "muster/ice/base/byte_range.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Holds an object's Slice type ids, and answers the operations that every Ice object has, such as `ice_isA`.
 class object_types {
@@ -64,4 +64,4 @@ class byte_servant : public Ice::BlobjectArray {
   const object_types types_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

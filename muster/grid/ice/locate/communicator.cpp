@@ -16,7 +16,7 @@
 #include "muster/ice/base/start_failure.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
@@ -45,12 +45,14 @@ class property_setter {
   config::property_map& properties_;
 };
 
-bool needs_tls(const config::registry_settings& settings) {
+bool needs_tls(const daemon::registry_settings& settings) {
   const auto& endpoints = settings.endpoints;
-  return has_secure_endpoint(endpoints.client) || has_secure_endpoint(endpoints.server) ||
-         has_secure_endpoint(endpoints.internal) || has_secure_endpoint(endpoints.session_manager) ||
-         has_secure_endpoint(endpoints.admin_session_manager) ||
-         has_secure_endpoint(settings.locator.default_locator) || has_secure_endpoint(settings.icegrid_locator);
+  return muster::ice::has_secure_endpoint(endpoints.client) || muster::ice::has_secure_endpoint(endpoints.server) ||
+         muster::ice::has_secure_endpoint(endpoints.internal) ||
+         muster::ice::has_secure_endpoint(endpoints.session_manager) ||
+         muster::ice::has_secure_endpoint(endpoints.admin_session_manager) ||
+         muster::ice::has_secure_endpoint(settings.locator.default_locator) ||
+         muster::ice::has_secure_endpoint(settings.icegrid_locator);
 }
 
 // Returns the size limit, in KB, for messages from other replicas: `general_limit`, but at least 64 MB. Replication
@@ -63,7 +65,7 @@ std::string internal_message_size_max(const std::string& general_limit) {
   return fmt::to_string(std::max(kb, min_kb));
 }
 
-void set_adapter_properties(const config::registry_settings& settings, property_setter& setter) {
+void set_adapter_properties(const daemon::registry_settings& settings, property_setter& setter) {
   const auto& endpoints = settings.endpoints;
   setter.force("IceGrid.Registry.Client.Endpoints", endpoints.client);
   setter.force("IceGrid.Registry.Server.Endpoints", endpoints.server);
@@ -98,7 +100,7 @@ void set_adapter_properties(const config::registry_settings& settings, property_
 }
 
 // Sets the properties that registry replicas and node daemons have in common.
-void set_daemon_properties(const config::locator_settings& locator, property_setter& setter) {
+void set_daemon_properties(const daemon::locator_settings& locator, property_setter& setter) {
   // Keep Ice from opening syslog a second time, with Ice's default facility. This program writes to syslog itself.
   setter.force("Ice.UseSyslog", "");
   // Turn off Ice's warning about unused properties. This program reads its properties without Ice, so Ice would report
@@ -134,14 +136,15 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
   }
 }
 
-config::property_map with_node_defaults(const config::node_settings& settings, config::property_map properties) {
+config::property_map with_node_defaults(const daemon::node_settings& settings, config::property_map properties) {
   property_setter setter{properties};
   set_daemon_properties(settings.locator, setter);
   // An unresponsive replica delays the exit of this process by at most this time.
   setter.set_default("Ice.Override.CloseTimeout", "500");
-  configure_tls_plugin(properties, has_secure_endpoint(settings.endpoints) ||
-                                       has_secure_endpoint(settings.locator.default_locator) ||
-                                       (settings.registry && needs_tls(*settings.registry)));
+  muster::ice::configure_tls_plugin(properties,
+                                    muster::ice::has_secure_endpoint(settings.endpoints) ||
+                                        muster::ice::has_secure_endpoint(settings.locator.default_locator) ||
+                                        (settings.registry && needs_tls(*settings.registry)));
   return properties;
 }
 
@@ -153,19 +156,19 @@ result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, 
     // Register the TLS plug-in, which is linked into the program. Ice loads it only if a property names it.
     Ice::registerIceSSL(/*loadOnInitialize=*/false);
     Ice::InitializationData init_data;
-    init_data.properties = to_ice_properties(completed);
-    init_data.logger = std::make_shared<event_logger>(log);
+    init_data.properties = muster::ice::to_ice_properties(completed);
+    init_data.logger = std::make_shared<muster::ice::event_logger>(log);
     auto communicator = Ice::initialize(init_data);
-    set_large_reply_log(*communicator, log);
+    muster::ice::set_large_reply_log(*communicator, log);
     return communicator;
   } catch (const Ice::Exception&) {
-    return fail(errc::invalid_argument, "{}", explain_start_failure(configured, std::current_exception()));
+    return fail(errc::invalid_argument, "{}", muster::ice::explain_start_failure(configured, std::current_exception()));
   }
 }
 
 }  // namespace
 
-config::property_map with_registry_defaults(const config::registry_settings& settings,
+config::property_map with_registry_defaults(const daemon::registry_settings& settings,
                                             config::property_map properties) {
   property_setter setter{properties};
   set_daemon_properties(settings.locator, setter);
@@ -173,18 +176,18 @@ config::property_map with_registry_defaults(const config::registry_settings& set
   // An unresponsive client delays the exit of this process by at most this time.
   setter.set_default("Ice.Override.CloseTimeout", "2000");
   set_adapter_properties(settings, setter);
-  configure_tls_plugin(properties, needs_tls(settings));
+  muster::ice::configure_tls_plugin(properties, needs_tls(settings));
   return properties;
 }
 
-result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
+result<Ice::CommunicatorPtr> make_communicator(const daemon::registry_settings& settings,
                                                const config::property_map& properties, event_log& log) {
   return initialize(properties, with_registry_defaults(settings, properties), log);
 }
 
-result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,
+result<Ice::CommunicatorPtr> make_communicator(const daemon::node_settings& settings,
                                                const config::property_map& properties, event_log& log) {
   return initialize(properties, with_node_defaults(settings, properties), log);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -3,11 +3,11 @@
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "tests/support/event_recorder.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
-config::registry_settings settings_with(const std::string& client_endpoints) {
-  config::registry_settings settings;
+daemon::registry_settings settings_with(const std::string& client_endpoints) {
+  daemon::registry_settings settings;
   settings.instance_name = "T";
   settings.replica_name = "Master";
   settings.endpoints = {client_endpoints, "tcp -h 127.0.0.1", "tcp -h 127.0.0.1", "", ""};
@@ -91,4 +91,4 @@ TEST(communicator, turns_the_log_messages_of_ice_into_events) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 #include "muster/grid/locator/requests.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 byte_servant::reply_kind discovery_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation != "findLocator") return reply_kind::not_handled;
@@ -19,7 +19,7 @@ byte_servant::reply_kind discovery_servant::answer(const std::string& operation,
 }
 
 void discovery_servant::find_locator(std::string_view instance, const catalog::encoded_proxy& reply_to) {
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   const auto& builtins = *state->view.builtins;
   if (!instance.empty() && instance != builtins.instance_name()) {
     trace(2, "discovery_passed_over", instance);
@@ -31,7 +31,7 @@ void discovery_servant::find_locator(std::string_view instance, const catalog::e
     trace(2, "discovery_passed_over", instance);
     return;
   }
-  const auto reply_proxy = to_proxy(communicator_, reply_to.content());
+  const auto reply_proxy = muster::ice::to_proxy(communicator_, reply_to.content());
   if (!reply_proxy) return;
   const auto version = target.encoding.minor == 0 ? locator::encoding::v1_0 : locator::encoding::v1_1;
   bytes params;
@@ -54,4 +54,4 @@ void discovery_servant::trace(int level, std::string_view event_name, std::strin
   log_.write(event{severity::info, event_name}.with("instance", instance));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,9 +4,9 @@
 
 #include "muster/base/event.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Serves `IceLocatorDiscovery/Lookup`, by which clients with the plug-in IceLocatorDiscovery find a locator. A client
 /// multicasts a request that contains a callback proxy. The servant answers by calling `foundLocator` on that proxy.
@@ -15,9 +15,10 @@ namespace muster::ice {
 /// the callback proxy. Otherwise any host on the network could make the registry open connections to other hosts.
 class discovery_servant final : public byte_servant {
  public:
-  discovery_servant(registry::service& service, Ice::CommunicatorPtr communicator, event_log& log, int trace_level)
+  discovery_servant(registry::replica_runtime& runtime, Ice::CommunicatorPtr communicator, event_log& log,
+                    int trace_level)
       : byte_servant{object_types{"::IceLocatorDiscovery::Lookup"}},
-        service_{service},
+        runtime_{runtime},
         communicator_{std::move(communicator)},
         log_{log},
         trace_level_{trace_level} {}
@@ -29,10 +30,10 @@ class discovery_servant final : public byte_servant {
   void find_locator(std::string_view instance, const catalog::encoded_proxy& reply_to);
   void trace(int level, std::string_view event_name, std::string_view instance);
 
-  registry::service& service_;
+  registry::replica_runtime& runtime_;
   const Ice::CommunicatorPtr communicator_;
   event_log& log_;
   const int trace_level_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 #include "tests/support/free_port.hpp"
 #include "tests/support/running_replica.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 /// Stands in for the object at which the plug-in receives replies, and records the locators that it gets.
@@ -85,7 +85,7 @@ class discovery : public ::testing::Test {
 TEST_F(discovery, sends_the_locator_to_a_client) {
   ask_for("T", "udp -h 127.0.0.1", "datagram");
   ASSERT_TRUE(recorder_->wait_for_answer());
-  EXPECT_EQ(recorder_->locators().front(), replica_->service().current()->view.builtins->locator());
+  EXPECT_EQ(recorder_->locators().front(), replica_->runtime().current()->view.builtins->locator());
 }
 
 TEST_F(discovery, answers_a_client_that_names_no_instance) {
@@ -130,4 +130,4 @@ TEST(discovery_that_cannot_bind_its_address, logs_a_warning_and_the_replica_stil
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/encoded_proxy.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Encodes a proxy. An `Ice::ObjectPrx` is tied to a communicator, so code that does not use Ice's run time holds
 /// proxies in this encoded form.
@@ -16,4 +16,4 @@ namespace muster::ice {
 /// get the proxy of a well-known object. Returns the null proxy if `adapter` is null.
 [[nodiscard]] catalog::encoded_proxy published_endpoints(const Ice::ObjectAdapterPtr& adapter);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

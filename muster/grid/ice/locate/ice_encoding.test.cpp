@@ -17,7 +17,7 @@
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using locator::encoding;
@@ -191,4 +191,4 @@ RC_GTEST_PROP(ice_encoding, of_requests_is_read_as_the_runtime_writes_it, (std::
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

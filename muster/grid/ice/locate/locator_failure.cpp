@@ -6,7 +6,7 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 error explain_unreachable(const std::exception_ptr& exception) {
   try {
@@ -31,8 +31,8 @@ error explain_unreachable(const std::exception_ptr& exception) {
             fmt::format("that port does not serve '{}'; use the registry's IceGrid.InstanceName and its client port",
                         Ice::identityToString(failure.id))};
   } catch (const Ice::SecurityException& failure) {
-    return {errc::permission_denied,
-            fmt::format("TLS failed ({}); check IceSSL.CAs and the certificates", to_one_line(failure.reason))};
+    return {errc::permission_denied, fmt::format("TLS failed ({}); check IceSSL.CAs and the certificates",
+                                                 muster::ice::to_one_line(failure.reason))};
   } catch (const Ice::CloseConnectionException&) {
     return {errc::unavailable, "the registry is shutting down; try again"};
   } catch (const Ice::ProtocolException& failure) {
@@ -42,7 +42,7 @@ error explain_unreachable(const std::exception_ptr& exception) {
     return {errc::invalid_argument,
             "that port speaks another protocol; check the port number, and whether it needs tcp or ssl"};
   } catch (const Ice::Exception&) {
-    return {errc::unavailable, to_text(exception)};
+    return {errc::unavailable, muster::ice::to_text(exception)};
   }
 }
 
@@ -51,4 +51,4 @@ error explain_bad_locator(const std::string& text) {
           fmt::format("'{}' is not a proxy of a locator; write it as in 'INSTANCE/Locator:tcp -h HOST -p 4061'", text)};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -5,7 +5,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Converts the exception of a failed call to a replica into an error that gives the cause in plain words, and says
 /// what to check. The code is `permission_denied` for a rejected certificate, `invalid_argument` if the port speaks
@@ -15,4 +15,4 @@ namespace muster::ice {
 /// The error for a locator proxy that Ice cannot parse, or that has no endpoint.
 [[nodiscard]] error explain_bad_locator(const std::string& text);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

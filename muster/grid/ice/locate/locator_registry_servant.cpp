@@ -6,12 +6,12 @@
 #include "muster/grid/locator/requests.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
-using metrics::registration_kind;
-using outcome_label = metrics::registration_outcome;
+using daemon::metrics::registration_kind;
+using outcome_label = daemon::metrics::registration_outcome;
 
 outcome_label outcome_of(registry::registration_failure failure) noexcept {
   return to_locator_exception(failure) ? outcome_label::refused : outcome_label::failed;
@@ -22,7 +22,7 @@ outcome_label outcome_of(registry::registration_failure failure) noexcept {
 void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in,
                                                response_callback response, exception_callback error,
                                                const Ice::Current& current) {
-  const byte_view params = to_view(in);
+  const byte_view params = muster::ice::to_view(in);
   if (current.operation == "setAdapterDirectProxy") {
     set_adapter(unwrap(locator::read_adapter_registration(params)), registration_kind::adapter, current,
                 std::move(response), std::move(error));
@@ -40,7 +40,7 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
   }
   bytes reply;
   if (!types_.answer(current.operation, params, reply)) throw_no_such_operation(current);
-  response(/*ok=*/true, to_range(reply));
+  response(/*ok=*/true, muster::ice::to_range(reply));
 }
 
 void locator_registry_servant::set_adapter(const locator::request<locator::adapter_registration>& request,
@@ -48,11 +48,11 @@ void locator_registry_servant::set_adapter(const locator::request<locator::adapt
                                            response_callback response, exception_callback error) {
   registry::adapter_registration registration{std::string{request.params.adapter_id},
                                               std::string{request.params.replica_group_id}, request.params.proxy,
-                                              remote_address(current.con), caller_of(current)};
+                                              muster::ice::remote_address(current.con), caller_of(current)};
   const bool is_removal = registration.proxy.is_null();
   auto done = make_reply_callback(request.version, kind, is_removal, std::move(response), std::move(error));
   if (logs_registrations_) done = with_logging(registration, std::move(done));
-  service_.registrations().register_adapter(std::move(registration), std::move(done));
+  runtime_.registrations().register_adapter(std::move(registration), std::move(done));
 }
 
 std::optional<registry::registrant> locator_registry_servant::caller_of(const Ice::Current& current) const {
@@ -80,7 +80,7 @@ void locator_registry_servant::set_process(const locator::request<locator::adapt
                                            exception_callback error) {
   registry::process_registration registration{std::string{request.params.adapter_id}, request.params.proxy,
                                               caller_of(current)};
-  service_.registrations().register_process(
+  runtime_.registrations().register_process(
       std::move(registration), make_reply_callback(request.version, registration_kind::server_process,
                                                    /*is_removal=*/false, std::move(response), std::move(error)));
 }
@@ -94,17 +94,17 @@ registry::registration_done locator_registry_servant::make_reply_callback(locato
     auto& counters = metrics_.registrations[kind];
     if (outcome) {
       counters[is_removal ? outcome_label::removed : outcome_label::registered].add();
-      response(/*ok=*/true, to_range(locator::void_reply(version)));
+      response(/*ok=*/true, muster::ice::to_range(locator::void_reply(version)));
       return;
     }
     const auto& refusal = outcome.error();
     counters[outcome_of(refusal.failure)].add();
     if (const auto exception = to_locator_exception(refusal.failure)) {
-      response(/*ok=*/false, to_range(locator::exception_reply(version, *exception)));
+      response(/*ok=*/false, muster::ice::to_range(locator::exception_reply(version, *exception)));
     } else {
       error(to_exception(refusal));
     }
   };
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

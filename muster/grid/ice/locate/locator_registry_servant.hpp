@@ -8,9 +8,9 @@
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/locator/replies.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The registry's
 /// strand (the thread that owns its state) handles the registrations one at a time. If a deployed application describes
@@ -18,9 +18,9 @@ namespace muster::ice {
 /// once it is on disk and every caught-up replica has it. If a registration is refused, the answer gives the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
-  locator_registry_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
-                           const config::registry_settings& settings)
-      : service_{service},
+  locator_registry_servant(registry::replica_runtime& runtime, daemon::metrics::registry_metrics& metrics,
+                           event_log& log, const daemon::registry_settings& settings)
+      : runtime_{runtime},
         metrics_{metrics},
         log_{log},
         logs_registrations_{settings.trace.locator > 1 || settings.trace.adapter > 0},
@@ -34,8 +34,9 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
                        exception_callback error, const Ice::Current& current) override;
 
  private:
-  void set_adapter(const locator::request<locator::adapter_registration>& request, metrics::registration_kind kind,
-                   const Ice::Current& current, response_callback response, exception_callback error);
+  void set_adapter(const locator::request<locator::adapter_registration>& request,
+                   daemon::metrics::registration_kind kind, const Ice::Current& current, response_callback response,
+                   exception_callback error);
   /// Handles `setServerProcessProxy`. Its parameters are encoded like an adapter's registration, so
   /// `request.params.adapter_id` holds the server's id.
   void set_process(const locator::request<locator::adapter_registration>& request, const Ice::Current& current,
@@ -46,15 +47,16 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
                                                          registry::registration_done done);
   /// A callback that counts the outcome of a registration in the metrics, and then replies to the server.
   [[nodiscard]] registry::registration_done make_reply_callback(locator::encoding version,
-                                                                metrics::registration_kind kind, bool is_removal,
-                                                                response_callback response, exception_callback error);
+                                                                daemon::metrics::registration_kind kind,
+                                                                bool is_removal, response_callback response,
+                                                                exception_callback error);
 
-  registry::service& service_;
-  metrics::registry_metrics& metrics_;
+  registry::replica_runtime& runtime_;
+  daemon::metrics::registry_metrics& metrics_;
   event_log& log_;
-  const bool logs_registrations_;  ///< log successful registrations; `service` always logs rejected ones
+  const bool logs_registrations_;  ///< log successful registrations; `runtime` always logs rejected ones
   const bool requires_roles_;
   const object_types types_{"::Ice::LocatorRegistry"};
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -9,14 +9,14 @@
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
+using daemon::metrics::locate_kind;
+using daemon::metrics::locate_outcome;
 using locator::locate_result;
 using locator::locator_exception;
-using metrics::locate_kind;
-using metrics::locate_outcome;
 
 constexpr std::string_view replica_object_name = "MusterReplica";
 
@@ -34,10 +34,10 @@ locate_outcome outcome_of(locate_result::status_code status) noexcept {
 
 }  // namespace
 
-locator_servant::locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
-                                 registry_filters& filters, locator_servant_options options)
+locator_servant::locator_servant(registry::replica_runtime& runtime, daemon::metrics::registry_metrics& metrics,
+                                 event_log& log, registry_filters& filters, locator_servant_options options)
     : byte_servant{object_types{"::IceGrid::Locator", {"::Ice::Locator"}}},
-      service_{service},
+      runtime_{runtime},
       metrics_{metrics},
       log_{log},
       filters_{filters},
@@ -54,7 +54,7 @@ byte_servant::reply_kind locator_servant::answer(const std::string& operation, b
 
   const auto reply_with_proxy = [&](const auto& select_proxy) {
     const auto request = unwrap(locator::read_no_params(params));
-    const auto state = service_.current();
+    const auto state = runtime_.current();
     locator::append_proxy_reply(request.version, select_proxy(*state->view.builtins).content(), reply);
     return reply_kind::reply;
   };
@@ -72,7 +72,7 @@ byte_servant::reply_kind locator_servant::answer(const std::string& operation, b
 
 byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& reply) {
   const auto request = unwrap(locator::read_identity(params));
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   auto lookup = locator::resolver::find_object(state->client_view(), request.params);
   std::optional<catalog::encoded_proxy> replica;
   // Handle `<instance>/MusterReplica` here, because `state->view` does not contain it. `is_reserved` checks that the
@@ -99,7 +99,7 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   Ice::Int params_bytes = 0;
   incoming.readParamEncaps(params, params_bytes);
   const byte_view encapsulation{params, static_cast<std::size_t>(params_bytes)};
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   if (wants_alias) {
     auto registry = state->view.builtins->local_registry();
     if (!registry.is_null()) registry = registry.with_identity({registry_alias, current.id.category});
@@ -148,18 +148,19 @@ bool locator_servant::filter_members(IceInternal::Incoming& incoming, const adap
 
 bool locator_servant::ask_icegrid(IceInternal::Incoming& incoming, const adapter_request& request,
                                   const locator::view& view, const Ice::Current& current) {
-  const auto assumed = with_unmoved_startable(view, request.params);
-  if (!assumed || current.ctx.contains(old_grid::loop_guard)) return false;
+  const auto assumed = with_unmigrated_startable(view, request.params);
+  if (!assumed || current.ctx.contains(icegrid_client::loop_guard)) return false;
   const std::string id{request.params};
   const waiting_request asked{id, request.version, current, IceInternal::IncomingAsync::create(incoming)};
   auto on_ordered = [this, asked](const result<Ice::StringSeq>& order) {
     if (!order) return fail_dispatch(*asked.incoming, order.error());
-    find_unmoved(*options_.icegrid, service_, asked.id, *order, asked.version, [this, asked](unmoved_adapters found) {
-      auto waiting = asked;
-      waiting.preference = {std::move(found.order), /*excludes_others=*/true};
-      waiting.in_icegrid = std::move(found.active);
-      answer_or_activate(std::move(waiting));
-    });
+    find_unmigrated(*options_.icegrid, runtime_, asked.id, *order, asked.version,
+                    [this, asked](unmigrated_adapters found) {
+                      auto waiting = asked;
+                      waiting.preference = {std::move(found.order), /*excludes_others=*/true};
+                      waiting.in_icegrid = std::move(found.active);
+                      answer_or_activate(std::move(waiting));
+                    });
   };
   const auto filter_id = locator::resolver::filter_of(view, id);
   auto members = filter_id ? resolver_.list_members(*assumed, id, request.version, scratch_of_this_thread().random)
@@ -173,7 +174,7 @@ bool locator_servant::ask_icegrid(IceInternal::Incoming& incoming, const adapter
 }
 
 void locator_servant::answer_or_activate(waiting_request request) {
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   auto lookup = find_again(request, state->client_view());
   if (!lookup.should_wait()) return answer_later(request, lookup);
   answer_after_activation(std::move(request), std::move(lookup.to_activate));
@@ -193,7 +194,7 @@ void locator_servant::answer_after_activation(waiting_request request, locator::
   auto id = request.preference.excludes_others ? fmt::format("{}\n{}", request.id, fmt::join(candidates.adapters, "\n"))
                                                : request.id;
   auto on_done = [this, request = std::move(request)](const deployment::request_outcome& outcome) {
-    const auto state = service_.current();
+    const auto state = runtime_.current();
     const auto lookup = find_again(request, state->client_view());
     // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because a
     // null proxy would say that the adapter cannot become active. Ice on the client then retries. A stopping replica
@@ -201,7 +202,7 @@ void locator_servant::answer_after_activation(waiting_request request, locator::
     outcome || lookup.is_found() ? answer_later(request, lookup)
                                  : fail_dispatch(*request.incoming, outcome.error().cause);
   };
-  service_.nodes().await_active(std::move(id), std::move(candidates), std::move(on_done));
+  runtime_.nodes().await_active(std::move(id), std::move(candidates), std::move(on_done));
 }
 
 void locator_servant::answer_later(const waiting_request& request, const locate_result& lookup) {
@@ -234,4 +235,4 @@ void locator_servant::log_unknown(std::string_view kind, const std::string& name
   log_.write(event{severity::info, "locate_failed"}.with("kind", kind).with("id", name));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

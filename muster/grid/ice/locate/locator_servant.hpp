@@ -9,12 +9,12 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
-#include "muster/grid/ice/locate/old_grid.hpp"
+#include "muster/grid/ice/locate/icegrid_client.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/locator/resolver.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 struct locator_servant_options {
   /// The proxy through which other replicas call this one. `findObjectById` returns it for `<instance>/MusterReplica`.
@@ -23,14 +23,14 @@ struct locator_servant_options {
   std::uint64_t seed{};  ///< for random choices among the adapters of a replica group
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
   bool logs_unknown{false};
-  old_grid* icegrid{nullptr};  ///< set during a migration from IceGrid
+  icegrid_client* icegrid{nullptr};  ///< set during a migration from IceGrid
 };
 
 /// Serves `<instance>/Locator` and `<instance>/Locator-<replica>` (`Ice::Locator` and `IceGrid::Locator`). This is the
 /// hottest path of the program: it takes no lock and allocates nothing but the reply.
 class locator_servant final : public byte_servant {
  public:
-  locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
+  locator_servant(registry::replica_runtime& runtime, daemon::metrics::registry_metrics& metrics, event_log& log,
                   registry_filters& filters, locator_servant_options options);
 
   /// Dispatches `findAdapterById` through the Ice internals that generated skeletons use. If the request must wait for
@@ -80,12 +80,12 @@ class locator_servant final : public byte_servant {
                     const locator::locate_result& lookup, const Ice::Current& current);
   void log_unknown(std::string_view kind, const std::string& name);
 
-  registry::service& service_;
-  metrics::registry_metrics& metrics_;
+  registry::replica_runtime& runtime_;
+  daemon::metrics::registry_metrics& metrics_;
   event_log& log_;
   registry_filters& filters_;
   const locator_servant_options options_;
   locator::resolver resolver_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

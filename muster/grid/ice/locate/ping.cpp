@@ -9,7 +9,7 @@
 #include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
@@ -40,7 +40,7 @@ ping_answer ping_endpoint(const std::shared_ptr<Ice::ObjectPrx>& proxy, duration
 result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, duration timeout,
                                               const std::function<instant()>& now,
                                               const config::property_map& properties) {
-  auto communicator = make_client_communicator(properties, proxy_text);
+  auto communicator = muster::ice::make_client_communicator(properties, proxy_text);
   if (!communicator) return fail(std::move(communicator).error());
   const Ice::CommunicatorHolder holder{*communicator};
 
@@ -65,4 +65,4 @@ result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, dur
   return answers;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// The answer from one endpoint of a locator.
 struct ping_answer {
@@ -26,4 +26,4 @@ struct ping_answer {
                                                             const std::function<instant()>& now,
                                                             const config::property_map& properties = {});
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -3,7 +3,7 @@
 #include "muster/grid/ice/locate/ping.hpp"
 #include "tests/support/running_replica.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 TEST(ping, names_the_replica_that_answers_and_the_endpoint_that_does_not) {
@@ -42,4 +42,4 @@ TEST(ping, needs_a_proxy_with_endpoints) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/ice/peers/peer_address.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 bool is_loopback_endpoint(const Ice::EndpointPtr& endpoint) {
@@ -79,4 +79,4 @@ result<void> publish_host(Ice::ObjectAdapter& adapter, const std::string& host_n
   return {};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -6,7 +6,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Sets the host in the adapter's published endpoints. The first rule that applies is used:
 /// - If `PublishedEndpoints` or `Router` is set, nothing changes.
@@ -15,4 +15,4 @@ namespace muster::ice {
 ///   a peer that checks names would reject the address.
 [[nodiscard]] result<void> publish_host(Ice::ObjectAdapter& adapter, const std::string& host_name);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -12,11 +12,11 @@
 #include "muster/grid/locator/resolver.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
-using metrics::query_kind;
+using daemon::metrics::query_kind;
 
 prng& random_of_this_thread(std::uint64_t seed) {
   static std::atomic<std::uint64_t> thread_count{0};
@@ -84,11 +84,11 @@ bool query_servant::filter_objects(IceInternal::Incoming& incoming, byte_view pa
   const std::string type{request.params.type};
   if (filters_.types().find(type).empty()) return false;
 
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   auto list = [state, type, communicator = current.adapter->getCommunicator()] {
     proxy_list proxies;
     for (const auto encoded : locator::find_all_objects_of_type(state->client_view(), type)) {
-      if (auto proxy = to_proxy(communicator, encoded)) proxies.push_back(*std::move(proxy));
+      if (auto proxy = muster::ice::to_proxy(communicator, encoded)) proxies.push_back(*std::move(proxy));
     }
     return proxies;
   };
@@ -118,7 +118,7 @@ bool query_servant::filter_objects(IceInternal::Incoming& incoming, byte_view pa
 
 bool query_servant::filter_replicas(IceInternal::Incoming& incoming, byte_view params, const Ice::Current& current) {
   const auto request = unwrap(locator::read_proxy(params));
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   const std::string group{locator::with_adapter_id(state->client_view(), request.params.view()).adapter_id};
   const auto filter_id = locator::resolver::filter_of(state->client_view(), group);
   if (!filter_id || filters_.groups().find(*filter_id).empty()) return false;
@@ -144,7 +144,7 @@ bool query_servant::filter_replicas(IceInternal::Incoming& incoming, byte_view p
 }
 
 byte_servant::reply_kind query_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
-  const auto state = service_.current();
+  const auto state = runtime_.current();
   const auto& view = state->client_view();
   auto& random = random_of_this_thread(seed_);
 
@@ -189,4 +189,4 @@ byte_servant::reply_kind query_servant::answer(const std::string& operation, byt
   return reply_kind::not_handled;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 #include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 // Keys in a request's Ice context that show where the lookup comes from.
@@ -44,7 +44,7 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
   void ask_own_copy() {
     const auto self = shared_from_this();
     const auto on_answer = [self](bool is_ok, byte_range body) {
-      const bool is_found = is_ok && to_view(body).size() > empty_reply_bytes_max;
+      const bool is_found = is_ok && muster::ice::to_view(body).size() > empty_reply_bytes_max;
       is_found || self->may_deny_ ? self->answer(is_ok, body) : self->fail_and_disconnect();
     };
     invoke([this] { return current_.adapter->createDirectProxy(current_.id); }, own_copy_mark, on_answer,
@@ -68,7 +68,8 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
     auto context = current_.ctx;
     context[mark] = "1";
     try {
-      target()->ice_invokeAsync(current_.operation, current_.mode, to_range(params_), on_answer, on_failure,
+      target()->ice_invokeAsync(current_.operation, current_.mode, muster::ice::to_range(params_), on_answer,
+                                on_failure,
                                 /*sent=*/nullptr, context);
     } catch (const Ice::LocalException&) {
       on_failure(std::current_exception());  // report the failure to send, which occurs during a shutdown
@@ -96,11 +97,11 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
 
 class referring_servant final : public Ice::Object {
  public:
-  referring_servant(std::shared_ptr<Ice::Object> servant, registry::service& service, std::string replica_name)
-      : servant_{std::move(servant)}, service_{service}, own_suffix_{"-" + std::move(replica_name)} {}
+  referring_servant(std::shared_ptr<Ice::Object> servant, registry::replica_runtime& runtime, std::string replica_name)
+      : servant_{std::move(servant)}, runtime_{runtime}, own_suffix_{"-" + std::move(replica_name)} {}
 
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
-    const auto state = service_.current();
+    const auto state = runtime_.current();
     if (!state->is_stale || !is_lookup(current)) return servant_->_iceDispatch(incoming, current);
     // Mark the start of the parameters, so that they can be read twice. The next `startOver` rewinds to this mark.
     incoming.startOver();
@@ -116,9 +117,10 @@ class referring_servant final : public Ice::Object {
       return servant_->_iceDispatch(incoming, current);
     }
     const bool may_refer = !state->better_replica.is_null() && !current.ctx.contains(referred_mark);
-    const auto better =
-        may_refer ? to_proxy(current.adapter->getCommunicator(), state->better_replica.content()).value_or(nullptr)
-                  : nullptr;
+    const auto better = may_refer
+                            ? muster::ice::to_proxy(current.adapter->getCommunicator(), state->better_replica.content())
+                                  .value_or(nullptr)
+                            : nullptr;
     const auto lookup = std::make_shared<referred_lookup>(incoming, current, params, is_built_in);
     better ? lookup->ask_other(*better) : lookup->ask_own_copy();
     return false;
@@ -131,15 +133,15 @@ class referring_servant final : public Ice::Object {
   }
 
   const std::shared_ptr<Ice::Object> servant_;
-  registry::service& service_;
+  registry::replica_runtime& runtime_;
   const std::string own_suffix_;
 };
 
 }  // namespace
 
-std::shared_ptr<Ice::Object> with_referrals(std::shared_ptr<Ice::Object> servant, registry::service& service,
+std::shared_ptr<Ice::Object> with_referrals(std::shared_ptr<Ice::Object> servant, registry::replica_runtime& runtime,
                                             std::string replica_name) {
-  return std::make_shared<referring_servant>(std::move(servant), service, std::move(replica_name));
+  return std::make_shared<referring_servant>(std::move(servant), runtime, std::move(replica_name));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

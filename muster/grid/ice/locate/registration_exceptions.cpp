@@ -2,7 +2,7 @@
 
 #include <Ice/Ice.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 std::optional<locator::locator_exception> to_locator_exception(registry::registration_failure failure) noexcept {
   using enum registry::registration_failure;
@@ -31,4 +31,4 @@ std::exception_ptr to_exception(const registry::registration_refusal& refusal) {
   return std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, refusal.reason});
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

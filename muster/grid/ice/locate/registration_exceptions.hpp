@@ -6,7 +6,7 @@
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/registry/state/registration.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Returns the exception that `Ice::LocatorRegistry` declares for a refused registration. Returns `nullopt` if it
 /// declares none for this failure (no master, unknown outcome).
@@ -17,4 +17,4 @@ namespace muster::ice {
 /// reason. The server that tried to register gets the exception when it activates its adapter.
 [[nodiscard]] std::exception_ptr to_exception(const registry::registration_refusal& refusal);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

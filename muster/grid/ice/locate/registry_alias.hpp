@@ -1,6 +1,6 @@
 #pragma once
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// A second name for the `Registry` object, which keeps `icegridadmin` from logging in at a node.
 ///
@@ -9,4 +9,4 @@ namespace muster::ice {
 /// a key to the context of `getLocalRegistry`, and the replica then returns the registry under this name.
 inline constexpr const char* registry_alias = "LocalRegistry";
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 template <typename Items, typename Chain>
 void registry_filters::run(const std::string& lane, Chain filters, std::string subject, std::function<Items()> list,
@@ -32,4 +32,4 @@ void registry_filters::filter_type(const std::string& type, std::function<proxy_
   run(fmt::format("the filter of type '{}'", type), types_.find(type), type, std::move(list), current, std::move(done));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

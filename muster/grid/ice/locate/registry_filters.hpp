@@ -5,7 +5,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,9 +12,10 @@
 #include <Ice/Ice.h>
 #include <IceGrid/PluginFacade.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// A thread-safe table of the filters of one kind (replica group or type), indexed by filter id.
 template <typename Filter>
@@ -27,13 +27,13 @@ class filter_table {
 
   void add(const std::string& id, const std::shared_ptr<Filter>& filter) {
     if (!filter) return;
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     chains_[id].push_back(filter);
     is_empty_ = false;
   }
 
   bool remove(const std::string& id, const std::shared_ptr<Filter>& filter) {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto found = chains_.find(id);
     if (found == chains_.end()) return false;
     const auto position = std::ranges::find(found->second, filter);
@@ -48,14 +48,14 @@ class filter_table {
   [[nodiscard]] bool is_empty() const noexcept { return is_empty_; }
 
   [[nodiscard]] chain find(std::string_view id) const {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto found = chains_.find(id);
     return found != chains_.end() ? found->second : chain{};
   }
 
  private:
-  mutable std::mutex mutex_;
-  std::map<std::string, chain, std::less<>> chains_;
+  mutable checked_mutex mutex_;
+  std::map<std::string, chain, std::less<>> chains_ MUSTER_GUARDED_BY(mutex_);
   std::atomic<bool> is_empty_{true};
 };
 
@@ -116,4 +116,4 @@ class registry_filters {
   type_table types_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -18,7 +18,7 @@
 #include "muster/grid/registry/replica/replication_report.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 namespace {
 
@@ -75,7 +75,7 @@ result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& nam
     return publish_host(*adapter, options_.host_name).transform([&] { return adapter; });
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "cannot listen at {}={}: {}", property,
-                communicator_->getProperties()->getProperty(property), to_text(std::current_exception()));
+                communicator_->getProperties()->getProperty(property), muster::ice::to_text(std::current_exception()));
   }
 }
 
@@ -102,7 +102,7 @@ registry::replica_report registry_host::endpoints() const {
   out.published.name = settings.replica_name;
   out.published.internal = published_endpoints(internal_);
   out.published.has_user_account_mapper = options_.user_accounts.has_value();
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   out.published.client = published_endpoints(client_ ? client_ : bootstrap_servant_);
   out.published.server = published_endpoints(server_);
   out.published.session_manager = published_endpoints(session_manager_);
@@ -111,7 +111,7 @@ registry::replica_report registry_host::endpoints() const {
 }
 
 void registry_host::report_endpoints() {
-  service_->strand().post([&replica = *service_, published = endpoints().published] {
+  runtime_->strand().post([&replica = *runtime_, published = endpoints().published] {
     replica.edit_report([&](registry::replica_report& report) { report.published = published; });
   });
 }
@@ -119,7 +119,7 @@ void registry_host::report_endpoints() {
 void registry_host::start() { internal_->activate(); }
 
 void registry_host::publish_current_addresses() {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const std::vector adapters{internal_, client_, server_, session_manager_, admin_session_manager_};
   lock.unlock();
   try {
@@ -139,7 +139,7 @@ void registry_host::publish_current_addresses() {
 void registry_host::close() {
   std::vector<Ice::ObjectAdapterPtr> adapters;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     is_closed_ = true;
     is_open_ = false;
     adapters = {discovery_, client_, server_, session_manager_, admin_session_manager_};
@@ -149,7 +149,7 @@ void registry_host::close() {
 }
 
 bool registry_host::is_closed() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return is_closed_;
 }
 
@@ -163,7 +163,7 @@ void registry_host::on_awaits_bootstrap(bool awaits) {
 }
 
 Ice::ObjectAdapterPtr registry_host::replace_bootstrap(Ice::ObjectAdapterPtr adapter) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return std::exchange(bootstrap_servant_, std::move(adapter));
 }
 
@@ -197,7 +197,7 @@ void registry_host::open() {
     const auto& settings = options_.settings;
     const auto locator =
         Ice::uncheckedCast<Ice::LocatorPrx>(client_->createDirectProxy({"Locator", settings.instance_name}));
-    const servant_context context{settings,         communicator_,          *service_, client_,     server_, internal_,
+    const servant_context context{settings,         communicator_,          *runtime_, client_,     server_, internal_,
                                   session_manager_, admin_session_manager_, locator,   background_, log_};
     for (const auto& add : callbacks_.add_servants) {
       if (const auto added = add(context); !added) {
@@ -213,8 +213,8 @@ void registry_host::open() {
   // the service has published the new endpoints. `describe` serves only as a barrier: the service handles calls in
   // order, so the callback runs after `report_endpoints` has taken effect.
   report_endpoints();
-  service_->roles().handle_listening();
-  service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
+  runtime_->roles().handle_listening();
+  runtime_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }
 
 void registry_host::exit_unless_closed() {
@@ -224,7 +224,8 @@ void registry_host::exit_unless_closed() {
     // Not an error: `close` has deactivated the adapter meanwhile.
   } catch (const Ice::CommunicatorDestroyedException&) {
   } catch (const Ice::Exception&) {
-    on_exit_required(fmt::format("the replica cannot start serving clients: {}", to_text(std::current_exception())));
+    on_exit_required(
+        fmt::format("the replica cannot start serving clients: {}", muster::ice::to_text(std::current_exception())));
   }
 }
 
@@ -238,7 +239,7 @@ void registry_host::activate_adapters() {
     return;
   }
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (is_closed_) return;
     is_open_ = true;
   }
@@ -258,7 +259,7 @@ result<void> registry_host::make_adapters() {
       make_adapter(adapter_name("AdminSessionManager"), !configured.admin_session_manager.empty());
   if (!admin_session_manager) return fail(std::move(admin_session_manager).error());
 
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (is_closed_) {
     for (const auto& unused : {*client, *server, *session_manager, *admin_session_manager}) destroy(unused);
     return fail(errc::unavailable, "the replica was shut down while it was opening its ports");
@@ -279,20 +280,20 @@ void registry_host::add_own_servants() {
   };
   auto* const icegrid = options_.icegrid;
   const auto for_clients = [&](const std::shared_ptr<Ice::Object>& servant) {
-    const auto referring = with_referrals(servant, *service_, settings.replica_name);
+    const auto referring = with_referrals(servant, *runtime_, settings.replica_name);
     return icegrid != nullptr ? with_icegrid_peers(referring, *icegrid) : referring;
   };
   const auto locator = for_clients(
-      std::make_shared<locator_servant>(*service_, metrics_, log_, *filters_,
+      std::make_shared<locator_servant>(*runtime_, metrics_, log_, *filters_,
                                         locator_servant_options{std::move(replica), options_.seed,
                                                                 /*logs_unknown=*/settings.trace.locator > 0, icegrid}));
   client_->add(locator, {"Locator", instance});
   client_->add(locator, {"Locator-" + settings.replica_name, instance});
-  client_->add(for_clients(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1)),
+  client_->add(for_clients(std::make_shared<query_servant>(*runtime_, metrics_, *filters_, options_.seed + 1)),
                {"Query", instance});
-  client_->add(std::make_shared<finder_servant>(*service_), {"LocatorFinder", "Ice"});
-  const auto registry = std::make_shared<locator_registry_servant>(*service_, metrics_, log_, settings);
-  server_->add(icegrid != nullptr ? with_icegrid_registrations(registry, *icegrid, *service_) : registry,
+  client_->add(std::make_shared<finder_servant>(*runtime_), {"LocatorFinder", "Ice"});
+  const auto registry = std::make_shared<locator_registry_servant>(*runtime_, metrics_, log_, settings);
+  server_->add(icegrid != nullptr ? with_icegrid_registrations(registry, *icegrid, *runtime_) : registry,
                {"LocatorRegistry", instance});
 }
 
@@ -302,10 +303,10 @@ void registry_host::open_discovery() {
   Ice::ObjectAdapterPtr adapter;
   try {
     adapter = communicator_->createObjectAdapter(adapter_name("Discovery"));
-    adapter->add(std::make_shared<discovery_servant>(*service_, communicator_, log_, options_.settings.trace.discovery),
+    adapter->add(std::make_shared<discovery_servant>(*runtime_, communicator_, log_, options_.settings.trace.discovery),
                  {"Lookup", "IceLocatorDiscovery"});
     {
-      const std::lock_guard lock{mutex_};
+      const mutex_guard lock{mutex_};
       if (!is_closed_) discovery_ = adapter;
     }
     if (!discovery_) {
@@ -319,9 +320,9 @@ void registry_host::open_discovery() {
                    .with("endpoints", discovery.endpoints)
                    .with("message", fmt::format("this replica cannot answer multicast discovery ({}); fix multicast, "
                                                 "or set IceGrid.Registry.Discovery.Enabled=0",
-                                                to_text(std::current_exception()))));
+                                                muster::ice::to_text(std::current_exception()))));
     destroy(adapter);
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

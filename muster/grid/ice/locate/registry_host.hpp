@@ -5,7 +5,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,32 +13,33 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/daemon/port_watch.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
-#include "muster/grid/ice/locate/old_grid.hpp"
+#include "muster/grid/ice/locate/icegrid_client.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 struct registry_host_options {
-  config::registry_settings settings;
+  daemon::registry_settings settings;
   std::string host_name;  ///< the machine's name, which administrators see
   std::uint64_t seed{};   ///< for the random choices in load balancing and in queries
   /// Each user's account, from IceGrid.Registry.UserAccounts. If unset, no `RegistryUserAccountMapper` is served.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
   std::shared_ptr<registry_filters> filters;  ///< null if no plug-in can add filters
-  old_grid* icegrid{nullptr};                 ///< set during a migration from IceGrid; must outlive the communicator
+  icegrid_client* icegrid{nullptr};           ///< set during a migration from IceGrid; must outlive the communicator
 };
 
 /// The argument of the functions in `registry_host::callbacks::add_servants`. While they run, only the `internal`
 /// adapter takes requests. Everything here outlives the servants that they add.
 struct servant_context {
-  const config::registry_settings& settings;
+  const daemon::registry_settings& settings;
   Ice::CommunicatorPtr communicator;
-  registry::service& service;
+  registry::replica_runtime& runtime;
   Ice::ObjectAdapterPtr client;
   Ice::ObjectAdapterPtr server;
   Ice::ObjectAdapterPtr internal;
@@ -57,10 +57,10 @@ struct servant_context {
 ///     make -> attach(service) -> start -> on_serving (from the service) -> open -> … -> close
 ///
 /// The internal adapter binds its port in `make` and takes requests after `start`. The adapters for clients, servers
-/// and session managers are made once the replica has data to answer from, which `registry::service` reports with
-/// `on_serving`, and during a migration once it has reached IceGrid. Until then a client's connection is refused, and
-/// the client tries the next replica. Making adapters resolves names and binds ports, so it happens on the background
-/// thread. While no replica has data, the client endpoints have only a `bootstrap_servant`.
+/// and session managers are made once the replica has data to answer from, which `registry::replica_runtime` reports
+/// with `on_serving`, and during a migration once it has reached IceGrid. Until then a client's connection is refused,
+/// and the client tries the next replica. Making adapters resolves names and binds ports, so it happens on the
+/// background thread. While no replica has data, the client endpoints have only a `bootstrap_servant`.
 class registry_host final : public registry::listener {
  public:
   /// The host's dependencies (not network ports).
@@ -68,7 +68,7 @@ class registry_host final : public registry::listener {
     /// The adapters are made on this executor, because making them is too slow for the service's strand.
     executor& background;
     event_log& log;
-    metrics::registry_metrics& metrics;
+    daemon::metrics::registry_metrics& metrics;
   };
 
   struct callbacks {
@@ -91,12 +91,12 @@ class registry_host final : public registry::listener {
 
   /// The servants for other replicas and for nodes are added to this adapter before `start`.
   [[nodiscard]] const Ice::ObjectAdapterPtr& internal_adapter() const noexcept { return internal_; }
-  /// Where this replica can be reached now, for `service_options::own_report`. Until the other adapters are made,
-  /// only the internal endpoints are set.
+  /// Where this replica can be reached now, for `replica_runtime_options::own_report`. Until the other adapters are
+  /// made, only the internal endpoints are set.
   [[nodiscard]] registry::replica_report endpoints() const;
 
   /// Sets the service that the servants use. Call this once, before `start`.
-  void attach(registry::service& service) noexcept { service_ = &service; }
+  void attach(registry::replica_runtime& runtime) noexcept { runtime_ = &runtime; }
   /// Starts to accept requests from other replicas.
   void start();
   /// Refreshes the published endpoints, so that endpoints configured without a host publish the machine's current
@@ -138,21 +138,21 @@ class registry_host final : public registry::listener {
   std::atomic<bool> is_open_{false};
   executor& background_;
   event_log& log_;
-  metrics::registry_metrics& metrics_;
+  daemon::metrics::registry_metrics& metrics_;
   const std::shared_ptr<registry_filters> filters_;
   const callbacks callbacks_;
-  registry::service* service_{nullptr};
+  registry::replica_runtime* runtime_{nullptr};
 
-  os::port_watch port_watch_{log_};
+  daemon::port_watch port_watch_{log_};
   Ice::ObjectAdapterPtr internal_;
   /// The temporary client adapter of an empty replica that waits to bootstrap a grid. Only the background thread uses
   /// it.
   Ice::ObjectAdapterPtr bootstrap_servant_;
 
-  // Guards the adapters, which `close` reads while the background thread makes them. No other lock of this program is
-  // taken under it, but calls to Ice's adapters take Ice's locks.
-  mutable std::mutex mutex_;
-  bool is_closed_{false};
+  // No other lock of this program is taken under it, but calls to Ice's adapters take Ice's locks.
+  mutable checked_mutex mutex_;
+  bool is_closed_ MUSTER_GUARDED_BY(mutex_){false};
+  // Only the background thread changes the adapters, under `mutex_`. That thread reads them without the lock.
   Ice::ObjectAdapterPtr client_;
   Ice::ObjectAdapterPtr server_;
   Ice::ObjectAdapterPtr session_manager_;
@@ -160,4 +160,4 @@ class registry_host final : public registry::listener {
   Ice::ObjectAdapterPtr discovery_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

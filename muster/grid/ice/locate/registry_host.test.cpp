@@ -13,7 +13,7 @@
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
 #include "tests/support/running_replica.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using ::testing::HasSubstr;
@@ -66,14 +66,14 @@ class registry_host : public ::testing::Test {
     std::promise<void> both_queued;
     std::array<std::promise<bool>, 2> done;
     // `describe` runs its callback on the strand, so waiting in the callback blocks the strand.
-    replica_.service().describe([&](const replication::status&) { both_queued.get_future().wait(); });
+    replica_.runtime().describe([&](const replication::status&) { both_queued.get_future().wait(); });
     const auto report_to = [&](std::size_t index) {
       return [&done, index](const registry::registration_outcome& outcome) {
         done.at(index).set_value(outcome.has_value());
       };
     };
-    replica_.service().registrations().register_adapter(std::move(first), report_to(0));
-    replica_.service().registrations().register_adapter(std::move(second), report_to(1));
+    replica_.runtime().registrations().register_adapter(std::move(first), report_to(0));
+    replica_.runtime().registrations().register_adapter(std::move(second), report_to(1));
     both_queued.set_value();
     for (auto& outcome : done) EXPECT_TRUE(outcome.get_future().get());
   }
@@ -90,7 +90,7 @@ TEST_F(registry_host, returns_an_object_exactly_as_it_was_registered) {
     EXPECT_EQ(text(locator()->findObjectById(id)), text(proxy(registered)));
     EXPECT_EQ(text(query()->findObjectById(id)), text(proxy(registered)));
   }
-  EXPECT_EQ(replica_.metrics.locates[metrics::locate_kind::object][metrics::locate_outcome::found].value(), 3U);
+  EXPECT_EQ(replica_.metrics.locates[daemon::metrics::locate_kind::object][daemon::metrics::locate_outcome::found].value(), 3U);
 }
 
 TEST_F(registry_host, throws_for_unknown_names_in_the_locator_but_returns_null_in_the_query) {
@@ -131,7 +131,7 @@ TEST_F(registry_host, merges_the_endpoints_of_a_dynamic_group) {
   registry()->setReplicatedAdapterDirectProxy("A1", "G", proxy("dummy:tcp -h 127.0.0.1 -p 1"));
   EXPECT_EQ(text(locator()->findAdapterById("G")),
             "dummy -t -e 1.1:tcp -h 127.0.0.1 -p 1 -t 60000:tcp -h 127.0.0.1 -p 2 -t 60000");
-  EXPECT_EQ(replica_.metrics.locates[metrics::locate_kind::replica_group][metrics::locate_outcome::found].value(), 1U);
+  EXPECT_EQ(replica_.metrics.locates[daemon::metrics::locate_kind::replica_group][daemon::metrics::locate_outcome::found].value(), 1U);
 }
 
 TEST_F(registry_host, lets_a_stock_server_register_and_a_stock_client_resolve_it) {
@@ -249,7 +249,7 @@ TEST_F(registry_host, answers_queries_by_type) {
 
 TEST_F(registry_host, refuses_a_change_that_arrives_after_it_has_stopped) {
   std::promise<void> stopped;
-  replica_.service().stop([&] { stopped.set_value(); });
+  replica_.runtime().stop([&] { stopped.set_value(); });
   stopped.get_future().wait();
   const auto outcome = replica_.propose(catalog::add_object{"::T", encoded("late:tcp -h 127.0.0.1 -p 1")});
   ASSERT_FALSE(outcome);
@@ -352,4 +352,4 @@ TEST(registry_host_of_a_slave, serves_its_copy_without_a_master_and_explains_why
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -2,7 +2,7 @@
 
 #include <IceGrid/Registry.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 byte_servant::reply_kind stock_refusal_servant::answer(const std::string& operation, byte_view, bytes&) {
   // `not_handled` leaves the request to the base class, which answers `ice_ping` and the like.
@@ -17,4 +17,4 @@ byte_servant::reply_kind stock_refusal_servant::answer(const std::string& operat
       "icegridregistry, and 'muster node' instead of icegridnode"};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

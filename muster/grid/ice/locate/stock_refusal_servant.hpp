@@ -5,7 +5,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Refuses *stock* nodes and replicas (IceGrid's own), which look for their registry at
 /// `<instance>/InternalRegistry-…`. Muster uses other protocols between registries and nodes. The servant throws an
@@ -22,4 +22,4 @@ class stock_refusal_servant final : public byte_servant {
   event_log& log_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

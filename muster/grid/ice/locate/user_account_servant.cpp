@@ -1,6 +1,6 @@
 #include "muster/grid/ice/locate/user_account_servant.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 void user_account_servant::getUserAccountAsync(std::string user, std::function<void(const std::string&)> response,
                                                std::function<void(std::exception_ptr)> exception, const Ice::Current&) {
@@ -12,4 +12,4 @@ void user_account_servant::getUserAccountAsync(std::string user, std::function<v
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

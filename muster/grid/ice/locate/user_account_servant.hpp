@@ -8,7 +8,7 @@
 
 #include <IceGrid/UserAccountMapper.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Serves `<instance>/RegistryUserAccountMapper`, from which nodes learn the account under which a user's servers run.
 class user_account_servant final : public IceGrid::UserAccountMapper {
@@ -24,4 +24,4 @@ class user_account_servant final : public IceGrid::UserAccountMapper {
   const std::map<std::string, std::string, std::less<>> accounts_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::size_t fragment_bytes_max = std::size_t{32} << 10U;
@@ -24,7 +24,7 @@ std::string describe_close(const Ice::ConnectionPtr& connection) {
   } catch (const Ice::CloseConnectionException&) {
     // The peer closed the connection gracefully, so use the default text below.
   } catch (const Ice::LocalException&) {
-    return to_text(std::current_exception());
+    return muster::ice::to_text(std::current_exception());
   }
   return "the peer closed the connection";
 }
@@ -51,7 +51,7 @@ class link_table::servant final : public Muster::NodeLink {
 
   void deliverAsync(std::pair<const Ice::Byte*, const Ice::Byte*> content, bool is_last, std::function<void()> response,
                     std::function<void(std::exception_ptr)> /*exception*/, const Ice::Current& current) override {
-    if (current.con) links_.receive(current, to_view(content), is_last);
+    if (current.con) links_.receive(current, muster::ice::to_view(content), is_last);
     response();
   }
 
@@ -72,7 +72,7 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
     new_link->peer = Ice::uncheckedCast<Muster::NodeLinkPrx>(
         connection->createProxy(identity_)->ice_oneway()->ice_context(credentials_for(connection)));
     {
-      const std::lock_guard lock{mutex_};
+      const mutex_guard lock{mutex_};
       by_id_[id] = by_connection_[connection] = new_link;
     }
     // Turn off Ice's heartbeats and idle timeout, because nodes and replicas have their own pings and timeout.
@@ -96,12 +96,12 @@ void link_table::send(link_id id, byte_view message) {
       message = message.subspan(fragment.size());
       target->unsent_bytes += fragment.size();
       target->peer->deliverAsync(
-          to_range(fragment), /*isLast=*/message.empty(), /*response=*/nullptr,
-          [this, id](const std::exception_ptr& failure) { close(id, to_text(failure)); },
+          muster::ice::to_range(fragment), /*isLast=*/message.empty(), /*response=*/nullptr,
+          [this, id](const std::exception_ptr& failure) { close(id, muster::ice::to_text(failure)); },
           [target, size = fragment.size()](bool) { target->unsent_bytes -= size; });
     }
   } catch (const Ice::LocalException&) {
-    close(id, to_text(std::current_exception()));
+    close(id, muster::ice::to_text(std::current_exception()));
   }
 }
 
@@ -109,7 +109,7 @@ void link_table::close(link_id id, std::string reason) {
   const auto target = find(id);
   if (!target || target->is_closing.exchange(true)) return;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     target->close_reason = std::move(reason);
   }
   // A graceful close would wait until the peer has read all queued messages. So close forcefully if many bytes are
@@ -136,7 +136,7 @@ void link_table::receive(const Ice::Current& request, byte_view fragment, bool i
 }
 
 void link_table::handle_closed(const Ice::ConnectionPtr& connection) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const auto entry = by_connection_.extract(connection);
   if (!entry) return;
   const auto id = entry.mapped()->id;
@@ -147,15 +147,15 @@ void link_table::handle_closed(const Ice::ConnectionPtr& connection) {
 }
 
 std::shared_ptr<link_table::link> link_table::find(link_id id) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto found = by_id_.find(id);
   return found == by_id_.end() ? nullptr : found->second;
 }
 
 std::shared_ptr<link_table::link> link_table::find(const Ice::ConnectionPtr& connection) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto found = by_connection_.find(connection);
   return found == by_connection_.end() ? nullptr : found->second;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

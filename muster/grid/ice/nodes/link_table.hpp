@@ -3,22 +3,22 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include <Ice/Ice.h>
 
 #include "muster/base/bytes.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Holds the connections (*links*) between grid nodes and replicas; each side has its own table. Messages travel in
 /// both directions, as fragments in calls of `Muster::NodeLink`. Any thread may call the table, but only one at a time
 /// may send on a link. No function waits for a peer. The table must outlive the communicator.
 class link_table {
  public:
-  using link_id = node_protocol::link_id;
+  using link_id = node::protocol::link_id;
 
   /// Called on Ice's threads, in order for each link, and never under a lock.
   struct handlers {
@@ -55,9 +55,9 @@ class link_table {
   const Ice::Identity identity_;
   const handlers handlers_;
 
-  mutable std::mutex mutex_;
-  std::map<link_id, std::shared_ptr<link>> by_id_;
-  std::map<Ice::ConnectionPtr, std::shared_ptr<link>> by_connection_;
+  mutable checked_mutex mutex_;
+  std::map<link_id, std::shared_ptr<link>> by_id_ MUSTER_GUARDED_BY(mutex_);
+  std::map<Ice::ConnectionPtr, std::shared_ptr<link>> by_connection_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr int link_timeout_ms = 10'000;
@@ -34,7 +34,7 @@ void ask_for_caller_address(const peer_contact& peer, const std::function<void(c
 replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks)
     : communicator_{std::move(communicator)},
       requires_tls_{settings.requires_tls},
-      requires_roles_{requires_roles(*communicator_)},
+      requires_roles_{muster::ice::requires_roles(*communicator_)},
       handlers_{std::move(callbacks)},
       links_{settings.instance_name,
              {.received = std::bind_front(&replica_connector::receive, this), .closed = handlers_.closed}},
@@ -43,18 +43,18 @@ replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const op
   adapter_->activate();
 }
 
-void replica_connector::open(const grid_node::new_link& request) {
+void replica_connector::open(const node::new_link& request) {
   const auto link = request.link;
-  const auto decoded = to_proxy(communicator_, request.replica.content());
+  const auto decoded = muster::ice::to_proxy(communicator_, request.replica.content());
   if (!decoded) return handlers_.closed(link, decoded.error().message);
-  const auto internal_proxy = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
+  const auto internal_proxy = requires_tls_ ? muster::ice::with_secure_endpoints_only(*decoded) : *decoded;
   if (internal_proxy->ice_getEndpoints().empty()) {
     return handlers_.closed(link,
                             "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS; "
                             "add an ssl endpoint to the replica's IceGrid.Registry.Internal.Endpoints");
   }
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     wanted_links_.insert(link);
   }
   const auto replica = internal_proxy->ice_identity(links_.identity())
@@ -73,8 +73,9 @@ void replica_connector::open(const grid_node::new_link& request) {
 
 void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {
   // Check the peer before setting the adapter, which lets the peer call this node.
-  if (const auto trusted = requires_roles_ ? check_role(connection, peer_kind::replica, std::nullopt)
-                                           : check_callee(*communicator_, connection);
+  if (const auto trusted = requires_roles_
+                               ? muster::ice::check_role(connection, muster::ice::peer_kind::replica, std::nullopt)
+                               : check_callee(*communicator_, connection);
       !trusted) {
     connection->close(Ice::ConnectionClose::Forcefully);
     return handlers_.closed(link, trusted.error().message);
@@ -82,36 +83,36 @@ void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr&
   try {
     connection->setAdapter(adapter_);
   } catch (const Ice::LocalException&) {
-    return handlers_.closed(link, to_text(std::current_exception()));
+    return handlers_.closed(link, muster::ice::to_text(std::current_exception()));
   }
   links_.add(link, connection);
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   const bool is_still_wanted = wanted_links_.contains(link);
   lock.unlock();
   if (!is_still_wanted) return links_.close(link);
   handlers_.connected(link);
 }
 
-void replica_connector::send(const grid_node::outgoing& message) {
-  links_.send(message.link, node_protocol::encode(message.message));
+void replica_connector::send(const node::outgoing& message) {
+  links_.send(message.link, node::protocol::encode(message.message));
 }
 
 void replica_connector::close(link_id link) {
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     wanted_links_.erase(link);
   }
   links_.close(link);
 }
 
 void replica_connector::receive(link_id link, const Ice::Current& request, byte_view encoded) {
-  auto message = node_protocol::decode_to_node(encoded);
+  auto message = node::protocol::decode_to_node(encoded);
   if (!message) return links_.close(link, message.error().message);
-  if (const auto* welcome = std::get_if<node_protocol::welcome>(&*message); welcome != nullptr && requires_roles_) {
-    const auto trusted = check_role(request.con, peer_kind::replica, welcome->replica);
+  if (const auto* welcome = std::get_if<node::protocol::welcome>(&*message); welcome != nullptr && requires_roles_) {
+    const auto trusted = muster::ice::check_role(request.con, muster::ice::peer_kind::replica, welcome->replica);
     if (!trusted) return links_.close(link, trusted.error().message);
   }
   handlers_.received(link, *std::move(message));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

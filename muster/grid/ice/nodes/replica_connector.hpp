@@ -1,26 +1,26 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <set>
 #include <string>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/nodes/link_table.hpp"
 #include "muster/grid/node/ready.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Opens and holds a grid node's connections (*links*) to the replicas. The connector's object adapter has no
 /// endpoints, so the node takes commands only on connections that it has opened. Only one thread may call the
 /// connector. The connector must outlive the communicator.
 class replica_connector {
  public:
-  using link_id = node_protocol::link_id;
+  using link_id = node::protocol::link_id;
 
   /// Called on any thread; they must not block.
   struct handlers {
     std::function<void(link_id)> connected;
-    std::function<void(link_id, node_protocol::to_node)> received;
+    std::function<void(link_id, node::protocol::to_node)> received;
     std::function<void(link_id, std::string reason)> closed;
     /// Optional. Gets this machine's address as a replica sees it, for each new link.
     std::function<void(const std::string&)> seen_as{};
@@ -33,8 +33,8 @@ class replica_connector {
 
   replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks);
 
-  void open(const grid_node::new_link& request);
-  void send(const grid_node::outgoing& message);
+  void open(const node::new_link& request);
+  void send(const node::outgoing& message);
   void close(link_id link);
 
  private:
@@ -48,8 +48,9 @@ class replica_connector {
   link_table links_;
   const Ice::ObjectAdapterPtr adapter_;
 
-  std::mutex mutex_;
-  std::set<link_id> wanted_links_;  ///< opened and not yet closed, including links that are still connecting
+  checked_mutex mutex_;
+  /// Opened and not yet closed, including links that are still connecting.
+  std::set<link_id> wanted_links_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::chrono::duration<int, std::milli> search_timeout{3000};
@@ -38,18 +38,18 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
     // A locator without endpoints is the discovery plug-in's, which lives in this process. Give it a placeholder
     // address.
     const peer_address plugin{"IceLocatorDiscovery"};
-    locators_.emplace(plugin.listed, known_locator{locator, grid_node::found_by::discovery, plugin});
+    locators_.emplace(plugin.listed, known_locator{locator, node::found_by::discovery, plugin});
     return;
   }
-  requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, is_secure);
-  add(locator, grid_node::found_by::configuration);
+  requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, muster::ice::is_secure);
+  add(locator, node::found_by::configuration);
 }
 
-void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
+void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator, node::found_by origin) {
   const auto with_timeout = locator->ice_connectionId("muster-search")->ice_timeout(search_timeout.count());
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   for (const auto& endpoint : with_timeout->ice_getEndpoints()) {
-    if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
+    if ((requires_tls_ && !muster::ice::is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
     if (locators_.size() < locators_max) {
       locators_.emplace(endpoint->toString(),
                         known_locator{with_timeout->ice_endpoints({endpoint}), origin, address_of(endpoint)});
@@ -59,12 +59,12 @@ void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_no
 
 void replica_search::add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator) {
   const peer_address own{"the replica in this process"};
-  const std::lock_guard lock{mutex_};
-  locators_.emplace(own.listed, known_locator{locator, grid_node::found_by::configuration, own});
+  const mutex_guard lock{mutex_};
+  locators_.emplace(own.listed, known_locator{locator, node::found_by::configuration, own});
 }
 
 void replica_search::ask(const std::set<std::string>& connected_replicas) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   connected_replicas_ = connected_replicas;
   for (auto& [endpoint, entry] : locators_) resolve(endpoint, entry);
 }
@@ -73,7 +73,7 @@ void replica_search::resolve(const std::string& endpoint, known_locator& entry) 
   if (!entry.listed.endpoint) return ask_at(endpoint, entry, {entry.listed});
   if (std::exchange(entry.is_resolving, true)) return;
   connector_->resolve(entry.listed.endpoint, search_timeout, [this, endpoint](const std::vector<peer_address>& found) {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (const auto known = locators_.find(endpoint); known != locators_.end()) ask_at(endpoint, known->second, found);
   });
 }
@@ -88,7 +88,7 @@ void replica_search::ask_at(const std::string& endpoint, known_locator& entry, c
                                                                    : entry.locator->ice_endpoints({address.endpoint}));
     known.is_exact = !keeps_name || found.size() == 1;
     if (std::exchange(known.has_pending_request, true)) continue;
-    const auto origin = address.is_remembered ? grid_node::found_by::last_address : entry.origin;
+    const auto origin = address.is_remembered ? node::found_by::last_address : entry.origin;
     connector_->ask(address, {entry.locator, search_timeout, ask_for_replica_of(instance_name_)},
                     [this, endpoint, origin](const attempt_outcome& outcome) {
                       outcome ? handle_answer(endpoint, origin, *outcome) : handle_failure(endpoint, outcome.error());
@@ -96,16 +96,16 @@ void replica_search::ask_at(const std::string& endpoint, known_locator& entry, c
   }
 }
 
-void replica_search::handle_answer(const std::string& endpoint, grid_node::found_by origin, const peer_contact& peer) {
+void replica_search::handle_answer(const std::string& endpoint, node::found_by origin, const peer_contact& peer) {
   auto encoded = to_encoded(peer.answer);
   const auto replica = catalog::endpoints_text(encoded.view());
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   if (auto* known = finish_request(endpoint, peer.address); known != nullptr && peer.answer) {
     known->replica = known->last_replica = replica;
     known->replica_hosts = hosts_of(*peer.answer);
     known->logged_failure.clear();
   }
-  const bool is_believed = origin == grid_node::found_by::configuration || connected_replicas_.contains(replica);
+  const bool is_believed = origin == node::found_by::configuration || connected_replicas_.contains(replica);
   lock.unlock();
   on_found_(std::move(encoded), origin);
   if (is_believed) ask_for_locators(peer.proxy);
@@ -114,10 +114,10 @@ void replica_search::handle_answer(const std::string& endpoint, grid_node::found
 void replica_search::handle_failure(const std::string& endpoint, const failed_attempt& attempt) {
   auto failure = describe_failure(attempt);
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     auto* known = finish_request(endpoint, attempt.address);
     if (known == nullptr) return;
-    if (locators_.at(endpoint).origin == grid_node::found_by::referral && is_alias(attempt.address)) failure.clear();
+    if (locators_.at(endpoint).origin == node::found_by::referral && is_alias(attempt.address)) failure.clear();
     if (std::exchange(known->logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(event{severity::warning, "locator_failed"}
@@ -147,8 +147,8 @@ bool replica_search::is_alias(const peer_address& address) const {
 
 void replica_search::ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator) {
   const auto on_answer = [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
-    if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::referral);
-    const std::lock_guard lock{mutex_};
+    if (locator_of_all_replicas) add(locator_of_all_replicas, node::found_by::referral);
+    const mutex_guard lock{mutex_};
     for (auto& [endpoint, entry] : locators_) {
       if (asks_all_ && entry.addresses.empty()) resolve(endpoint, entry);
     }
@@ -163,12 +163,12 @@ void replica_search::ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& loc
 }
 
 std::shared_ptr<Ice::LocatorPrx> replica_search::locator_of(const std::string& replica) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   std::shared_ptr<Ice::LocatorPrx> best;
   std::tuple<bool, bool, bool> best_rank;
   for (const auto& [endpoint, entry] : locators_) {
     // Skip the discovery plug-in's locator, because it may lead to any replica.
-    if (entry.origin == grid_node::found_by::discovery) continue;
+    if (entry.origin == node::found_by::discovery) continue;
     for (const auto& [text, known] : entry.addresses) {
       const std::tuple rank{known.replica == replica, known.is_exact, /*is_collocated=*/!entry.listed.endpoint};
       if (known.last_replica != replica || (best && rank <= best_rank)) continue;
@@ -179,41 +179,44 @@ std::shared_ptr<Ice::LocatorPrx> replica_search::locator_of(const std::string& r
   return best;
 }
 
-void replica_search::forget(const std::set<std::string>& strangers) {
-  const auto is_stranger = [&](const auto& address) { return strangers.contains(address.second.replica); };
-  const std::lock_guard lock{mutex_};
+void replica_search::forget(const std::set<std::string>& foreign_replicas) {
+  const auto is_foreign_replica = [&](const auto& address) {
+    return foreign_replicas.contains(address.second.replica);
+  };
+  const mutex_guard lock{mutex_};
   std::erase_if(locators_, [&](const auto& item) {
-    return item.second.origin == grid_node::found_by::referral &&
-           std::ranges::any_of(item.second.addresses, is_stranger);
+    return item.second.origin == node::found_by::referral &&
+           std::ranges::any_of(item.second.addresses, is_foreign_replica);
   });
 }
 
-void replica_search::forget_all_but(const std::vector<node_protocol::member>& members) {
+void replica_search::forget_all_but(const std::vector<node::protocol::member>& members) {
   std::set<std::pair<std::string, int>> kept;
   for (const auto& member : members) {
     // If a replica's client endpoints are unknown, any locator could belong to that replica, so forget none.
     if (member.client.is_null()) return;
     for (const auto& endpoint : ip_endpoints_of(member.client.view())) kept.emplace(endpoint.host, endpoint.port);
   }
-  const auto is_in_use = [this](const auto& address) { return connected_replicas_.contains(address.second.replica); };
-  std::unique_lock lock{mutex_};
+  const auto is_in_use = [this](const auto& address)
+                             MUSTER_REQUIRES(mutex_) { return connected_replicas_.contains(address.second.replica); };
+  mutex_lock lock{mutex_};
   std::erase_if(locators_, [&](const auto& item) {
     const known_locator& entry = item.second;
-    return entry.origin == grid_node::found_by::referral && !kept.contains({entry.listed.host, entry.listed.port}) &&
+    return entry.origin == node::found_by::referral && !kept.contains({entry.listed.host, entry.listed.port}) &&
            std::ranges::none_of(entry.addresses, is_in_use);
   });
   const auto connected = connected_replicas_;
   lock.unlock();
   for (const auto& member : members) {
-    const auto client = to_proxy(communicator_, member.client.content()).value_or(nullptr);
+    const auto client = muster::ice::to_proxy(communicator_, member.client.content()).value_or(nullptr);
     if (!client || !connected.contains(catalog::endpoints_text(member.address.internal.view()))) continue;
-    add(client->ice_identity({"Locator", instance_name_}), grid_node::found_by::referral);
+    add(client->ice_identity({"Locator", instance_name_}), node::found_by::referral);
   }
 }
 
 std::map<std::string, std::string> replica_search::failures() {
   std::map<std::string, std::string> out;
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   for (const auto& [endpoint, entry] : locators_) {
     for (const auto& [text, known] : entry.addresses) {
       if (!known.logged_failure.empty()) out.emplace(text, known.logged_failure);
@@ -238,20 +241,20 @@ std::string replica_search::describe_failure(const failed_attempt& attempt) cons
         "cannot work with icegridregistry",
         instance_name_);
   } catch (const Ice::SecurityException& refusal) {
-    if (!is_about_authority(refusal.reason)) return to_text(failure);
+    if (!is_about_authority(refusal.reason)) return muster::ice::to_text(failure);
     return fmt::format(
         "this machine's certificate is from another authority than the replica's ({}); issue both from the same CA",
-        to_text(failure));
+        muster::ice::to_text(failure));
   } catch (const Ice::ConnectionLostException&) {
     // With TLS, name both possible causes: under TLS 1.3, a rejected certificate looks just like a closed connection.
-    if (!requires_tls_) return to_text(failure);
+    if (!requires_tls_) return muster::ice::to_text(failure);
     return fmt::format(
         "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({}); "
         "check that the replica is running, and that both use the same CA",
-        to_text(failure));
+        muster::ice::to_text(failure));
   } catch (...) {
     return attempt.reason();
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -3,7 +3,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,10 +10,11 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/node/ready.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Finds the replicas' internal endpoints, to which a grid node connects. The search asks each address of the default
 /// locator separately, so a stopped replica does not hide the others. It also remembers the locators of all replicas
@@ -22,21 +22,21 @@ namespace muster::ice {
 /// have gone down. Any thread may call this object. It must outlive the communicator.
 class replica_search {
  public:
-  using found_handler = std::function<void(catalog::encoded_proxy internal_proxy, grid_node::found_by origin)>;
+  using found_handler = std::function<void(catalog::encoded_proxy internal_proxy, node::found_by origin)>;
 
   replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name, event_log& log,
                  found_handler on_found);
 
   /// Adds the endpoints of `locator` to those that `ask` contacts.
-  void add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin);
+  void add(const std::shared_ptr<Ice::ObjectPrx>& locator, node::found_by origin);
   /// Adds the locator of the replica in this process, which needs no connection.
   void add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator);
   /// Asks each known locator address for its replica's internal endpoints, unless a request to that address is pending.
-  /// Does not wait. `grid_node::ready` explains `connected_replicas`, and the arguments of the next two functions.
+  /// Does not wait. `node::ready` explains `connected_replicas`, and the arguments of the next two functions.
   void ask(const std::set<std::string>& connected_replicas);
-  void forget(const std::set<std::string>& strangers);
+  void forget(const std::set<std::string>& foreign_replicas);
   /// Also learns the locators of the connected members, in case no locator that could name them answers.
-  void forget_all_but(const std::vector<node_protocol::member>& members);
+  void forget_all_but(const std::vector<node::protocol::member>& members);
   /// Makes the search query each new locator immediately, so that `locator_of` can return that locator. Call this
   /// before `ask`.
   void ask_all_locators() noexcept { asks_all_ = true; }
@@ -58,24 +58,25 @@ class replica_search {
   };
   struct known_locator {
     std::shared_ptr<Ice::ObjectPrx> locator;
-    grid_node::found_by origin{};
+    node::found_by origin{};
     peer_address listed{};  ///< the unresolved address; it has no endpoint if the locator is in this process
     bool is_resolving{false};
     /// The resolved addresses, keyed by their text; empty until the first search.
     std::map<std::string, known_address> addresses{};
   };
 
-  /// The caller of `resolve` and `ask_at` must hold `mutex_`.
-  void resolve(const std::string& endpoint, known_locator& entry);
-  void ask_at(const std::string& endpoint, known_locator& entry, const std::vector<peer_address>& found);
-  void handle_answer(const std::string& endpoint, grid_node::found_by origin, const peer_contact& peer);
+  void resolve(const std::string& endpoint, known_locator& entry) MUSTER_REQUIRES(mutex_);
+  void ask_at(const std::string& endpoint, known_locator& entry, const std::vector<peer_address>& found)
+      MUSTER_REQUIRES(mutex_);
+  void handle_answer(const std::string& endpoint, node::found_by origin, const peer_contact& peer);
   void handle_failure(const std::string& endpoint, const failed_attempt& attempt);
   void ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator);
   /// Marks the request to `address` as finished, and returns the address's entry, or null if the entry has been removed
-  /// meanwhile. The caller must hold `mutex_`.
-  [[nodiscard]] known_address* finish_request(const std::string& endpoint, const peer_address& address);
-  /// Whether `address` belongs to a replica that answers at a different address. The caller must hold `mutex_`.
-  [[nodiscard]] bool is_alias(const peer_address& address) const;
+  /// meanwhile.
+  [[nodiscard]] known_address* finish_request(const std::string& endpoint, const peer_address& address)
+      MUSTER_REQUIRES(mutex_);
+  /// Whether `address` belongs to a replica that answers at a different address.
+  [[nodiscard]] bool is_alias(const peer_address& address) const MUSTER_REQUIRES(mutex_);
   [[nodiscard]] std::string describe_failure(const failed_attempt& attempt) const;
 
   const Ice::CommunicatorPtr communicator_;
@@ -86,9 +87,10 @@ class replica_search {
   bool requires_tls_{false};  ///< the default locator uses only TLS, so `add` ignores endpoints without TLS
   bool asks_all_{false};
 
-  std::mutex mutex_;
-  std::map<std::string, known_locator> locators_;  ///< keyed by the text of the locator's endpoint
-  std::set<std::string> connected_replicas_;
+  checked_mutex mutex_;
+  /// Keyed by the text of the locator's endpoint.
+  std::map<std::string, known_locator> locators_ MUSTER_GUARDED_BY(mutex_);
+  std::set<std::string> connected_replicas_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/grid/node/ready.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Makes a grid node's remote calls: pings a server, shuts it down, sets its properties, or maps its user to an
 /// operating system account. No function waits for an answer. This object must outlive the communicator.
@@ -33,18 +33,18 @@ class server_calls {
     try {
       start(call, finish);
     } catch (const Ice::LocalException&) {
-      finish(fail(to_error(std::current_exception())));
+      finish(fail(muster::ice::to_error(std::current_exception())));
     }
   }
 
  private:
-  void start(const grid_node::shut_down_process& call, const answer_callback& finish);
-  void start(const grid_node::set_properties& call, const answer_callback& finish);
-  void start(const grid_node::ping_adapter& call, const answer_callback& finish);
-  void start(const grid_node::map_user& call, const answer_callback& finish);
+  void start(const node::shut_down_process& call, const answer_callback& finish);
+  void start(const node::set_properties& call, const answer_callback& finish);
+  void start(const node::ping_adapter& call, const answer_callback& finish);
+  void start(const node::map_user& call, const answer_callback& finish);
 
   const Ice::CommunicatorPtr communicator_;
   const accounts accounts_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

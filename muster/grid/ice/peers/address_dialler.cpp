@@ -7,7 +7,7 @@
 #include "muster/ice/base/tls_plugin.hpp"
 #include "muster/net/tls_dial.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// The state of one connection attempt, started by `dial`. The object lives until Ice's last callback, which may come
 /// after the deadline.
@@ -156,7 +156,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
 address_dialler::address_dialler(const Ice::CommunicatorPtr& communicator, std::shared_ptr<os::strand> strand)
     : strand_{std::move(strand)},
       name_check_level_{communicator->getProperties()->getPropertyAsInt("IceSSL.CheckCertName")} {
-  if (auto* const tls = tls_context_of(communicator)) net::enable_tls_dials(*tls);
+  if (auto* const tls = muster::ice::tls_context_of(communicator)) net::enable_tls_dials(*tls);
 }
 
 void address_dialler::dial(const peer_address& address, peer_request request, instant deadline, outcome_handler done) {
@@ -167,4 +167,4 @@ bool address_dialler::checks_host_of(const peer_address& address) const {
   return name_check_level_ > 0 && address.is_secure();
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -8,7 +8,7 @@
 #include "muster/grid/ice/peers/peer_request.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Connects to a single address of a peer, and then identifies the peer by calling `peer_request::question`, if that is
 /// set.
@@ -32,4 +32,4 @@ class address_dialler {
   std::multiset<std::string> connecting_;  ///< the connection id and address of each connection that Ice is opening
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr std::size_t remembered_peers_max = 1024;
@@ -22,13 +22,13 @@ Ice::EndpointSeq usable_endpoints_of(const peer_request& request) {
   if (proxy.ice_getRouter()) return {};
   auto out = proxy.ice_getEndpoints();
   std::erase_if(out, [&](const Ice::EndpointPtr& endpoint) {
-    return endpoint->getInfo()->datagram() || (proxy.ice_isSecure() && !is_secure(endpoint));
+    return endpoint->getInfo()->datagram() || (proxy.ice_isSecure() && !muster::ice::is_secure(endpoint));
   });
   if (!request.question && proxy.ice_getEndpointSelection() == Ice::EndpointSelectionType::Random) {
     std::ranges::shuffle(out, os::seeded_prng());
   }
   std::stable_partition(out.begin(), out.end(),
-                        [&](const auto& one) { return is_secure(one) == proxy.ice_isPreferSecure(); });
+                        [&](const auto& one) { return muster::ice::is_secure(one) == proxy.ice_isPreferSecure(); });
   return out;
 }
 
@@ -67,7 +67,7 @@ void address_race::add(const std::vector<peer_address>& found) {
     // the peer.
     const unsigned rank =
         (request_.question && address.is_own() ? 2U : 0U) + (address.text() == last_winner_.address ? 0U : 1U);
-    const bool is_fallback = address.endpoint && is_secure(endpoints_.front()) && !address.is_secure();
+    const bool is_fallback = address.endpoint && muster::ice::is_secure(endpoints_.front()) && !address.is_secure();
     candidates.push_back({rank, is_fallback});
     addresses_.push_back(address);
   }
@@ -157,4 +157,4 @@ void address_race::finish(const peer_outcome& outcome) {
   std::exchange(done_, nullptr)(outcome);
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/grid/ice/peers/attempt_schedule.hpp"
 #include "muster/grid/ice/peers/endpoint_resolver.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Tries a peer's addresses concurrently for one call of `peer_connector::connect`, at the times that an
 /// `attempt_schedule` chooses. Use it only on the strand.
@@ -57,4 +57,4 @@ class address_race : public std::enable_shared_from_this<address_race> {
   os::strand::timer timer_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,7 +4,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 attempt_schedule::attempt_schedule(std::size_t lookups, duration timeout, instant now) noexcept
     : pending_lookups_{lookups},
@@ -69,4 +69,4 @@ std::vector<std::size_t> attempt_schedule::startable(instant now) const {
   return out;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -9,7 +9,7 @@
 
 #include "muster/base/instant.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Decides when to try which address of a peer, and when to give up. The class does no I/O itself.
 ///
@@ -64,4 +64,4 @@ class attempt_schedule {
   instant deadline_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using namespace std::chrono_literals;
@@ -96,4 +96,4 @@ TEST(an_attempt_schedule, holds_a_fallback_until_the_others_have_failed_or_half_
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -5,7 +5,7 @@
 
 #include <Ice/Ice.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 bool is_ipv6_host(const std::string& host) { return host.contains(':'); }
@@ -79,4 +79,4 @@ std::vector<peer_address> endpoint_resolver::expand(const peer_address& listed, 
   return out;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 #include "muster/os/name_resolver.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Resolves an endpoint's host name to addresses, with a new DNS lookup each time. If DNS fails or is slow, the last
 /// addresses are used, so that a DNS outage does not make running peers unreachable. Use this class only on the strand.
@@ -38,4 +38,4 @@ class endpoint_resolver {
   std::map<std::pair<std::string, int>, std::string> shortcuts_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -5,11 +5,11 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/registry/probes/own_machine.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 bool peer_address::is_own() const {
   const auto address = config::parse_ip_address(host);
-  return address && probes::own_machine()->has(*address);
+  return address && registry::probes::own_machine()->has(*address);
 }
 
 std::string peer_address::text() const {
@@ -18,7 +18,7 @@ std::string peer_address::text() const {
 
 std::vector<std::string> own_addresses() {
   std::vector<std::string> out;
-  for (const auto machine = probes::own_machine(); const auto& address : machine->addresses)
+  for (const auto machine = registry::probes::own_machine(); const auto& address : machine->addresses)
     out.push_back(config::to_text(address));
   return out;
 }
@@ -55,4 +55,4 @@ Ice::EndpointPtr with_host(const Ice::Communicator& communicator, const Ice::End
   return communicator.stringToProxy("any:" + endpoint->toString() + option)->ice_getEndpoints().front();
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

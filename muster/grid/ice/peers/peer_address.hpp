@@ -8,7 +8,7 @@
 #include <Ice/Communicator.h>
 #include <Ice/Proxy.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// One address at which a peer may listen: an endpoint of its proxy, after the host name has been resolved.
 struct peer_address {
@@ -45,4 +45,4 @@ struct peer_address {
 [[nodiscard]] Ice::EndpointPtr with_host(const Ice::Communicator& communicator, const Ice::EndpointPtr& endpoint,
                                          const std::string& host);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 #include <future>  // tidy: allow, because a command waits for the connector's thread
-#include <mutex>
 #include <utility>
 
 #include <Ice/Ice.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/peers/address_race.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 struct peer_connector::parts {
   endpoint_resolver resolver;
@@ -19,8 +19,8 @@ struct peer_connector::parts {
 
 std::shared_ptr<peer_connector> peer_connector::of(const Ice::CommunicatorPtr& communicator) {
   constexpr auto name = "MusterPeerConnector";
-  static std::mutex mutex;
-  const std::lock_guard lock{mutex};
+  static checked_mutex mutex;
+  const mutex_guard lock{mutex};
   const auto plugins = communicator->getPluginManager();
   if (std::ranges::count(plugins->getPlugins(), name) == 0) {
     plugins->addPlugin(name, std::make_shared<peer_connector>(communicator));
@@ -85,4 +85,4 @@ std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request) {
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

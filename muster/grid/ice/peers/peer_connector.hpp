@@ -7,12 +7,9 @@
 #include <Ice/Plugin.h>
 
 #include "muster/grid/ice/peers/peer_request.hpp"
+#include "muster/os/strand.hpp"
 
-namespace muster::os {
-class strand;
-}
-
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Connects replicas, nodes, agents and commands to their peers, trying a peer's addresses concurrently. Ice itself
 /// tries addresses one after another, so that one dead address uses up the whole timeout. See
@@ -64,4 +61,4 @@ class peer_connector final : public Ice::Plugin {
 /// the request's timeout for its invocations. Throws the most informative of the attempts' Ice exceptions.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

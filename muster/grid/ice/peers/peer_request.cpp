@@ -9,7 +9,7 @@
 
 #include "muster/ice/base/exceptions.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 void ask_for_internal_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed) {
   const auto replica = peer.proxy->ice_identity({"MusterReplica", peer.proxy->ice_getIdentity().category});
@@ -32,7 +32,7 @@ bool failed_attempt::is_rejection() const {
   // IceSSL reports both a peer's TLS alert and a port without TLS as a `ProtocolException`. Only OpenSSL's text
   // distinguishes the two cases.
   return found == finding::closed_after_handshake || is_one_of<Ice::SecurityException>(cause) ||
-         (is_one_of<Ice::ProtocolException>(cause) && to_text(cause).contains("alert"));
+         (is_one_of<Ice::ProtocolException>(cause) && muster::ice::to_text(cause).contains("alert"));
 }
 
 std::string failed_attempt::reason() const {
@@ -42,7 +42,7 @@ std::string failed_attempt::reason() const {
   if (found == finding::other_peer) return "this address leads to another replica, not the expected one";
   if (address.is_unresolved()) return "the host name cannot be resolved";
   // Cut off the local address, because its port differs with each attempt.
-  const auto text = to_text(cause);
+  const auto text = muster::ice::to_text(cause);
   return text.substr(0, text.find(": local address"));
 }
 
@@ -60,4 +60,4 @@ std::string unreached_peer::text() const {
   return out;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

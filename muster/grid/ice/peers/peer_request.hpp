@@ -14,7 +14,7 @@
 #include "muster/grid/ice/peers/peer_address.hpp"
 
 /// The arguments and results of `peer_connector`.
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// A peer that has answered.
 struct peer_contact {
@@ -99,4 +99,4 @@ template <typename... Exceptions>
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

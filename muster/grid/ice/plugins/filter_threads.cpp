@@ -8,18 +8,19 @@
 #include <utility>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 class filter_threads::state : public std::enable_shared_from_this<state> {
  public:
   state(limits bounds, event_log& log) : limits_{bounds}, log_{log} {}
 
   void run(const std::string& name, job work) {
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     auto& lane = lanes_[name];
     lane.name = name;
     if (auto admitted = admit(lane); !admitted) {
@@ -33,13 +34,13 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
   }
 
   void close() {
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     if (std::exchange(is_closed_, true)) return;
     for (auto& [name, lane] : lanes_) lane.has_work.notify_all();
     closed_.notify_all();
     while (!unanswered_.empty()) fail_oldest(lock, closed_error());
     // Wait for running filters, because Ice next destroys the plug-ins, and with them the data that the filters use.
-    thread_ended_.wait_for(lock, limits_.close_timeout, [&] {
+    thread_ended_.wait_for(lock, limits_.close_timeout, [&] MUSTER_REQUIRES(mutex_) {
       return std::ranges::all_of(lanes_, [](const auto& entry) { return entry.second.thread_count == 0; });
     });
   }
@@ -64,8 +65,8 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   static error closed_error() { return {errc::unavailable, "the replica is shutting down"}; }
 
-  /// Returns the error for the client, and logs it unless the lane has just logged one. The caller holds the mutex.
-  error report(lane_state& lane, const error& cause) {
+  /// Returns the error for the client, and logs it unless the lane has just logged one.
+  error report(lane_state& lane, const error& cause) MUSTER_REQUIRES(mutex_) {
     constexpr std::chrono::seconds log_interval{10};
     error failure{cause.code, fmt::format("{} has failed: {}", lane.name, cause.message)};
     if (const auto now = clock::now(); !is_closed_ && now >= lane.quiet_until) {
@@ -75,7 +76,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
     return failure;
   }
 
-  result<void> admit(lane_state& lane) {
+  result<void> admit(lane_state& lane) MUSTER_REQUIRES(mutex_) {
     if (is_closed_) return fail(closed_error());
     if (lane.waiting.size() >= limits_.waiting_per_lane) {
       return fail(errc::limit_exceeded, "{} requests are already waiting for it", lane.waiting.size());
@@ -96,10 +97,11 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   void serve(lane_state& lane) {
     constexpr std::chrono::seconds idle_timeout{10};
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     while (true) {
       ++lane.idle_count;
-      lane.has_work.wait_for(lock, idle_timeout, [&] { return is_closed_ || !lane.waiting.empty(); });
+      lane.has_work.wait_for(lock, idle_timeout,
+                             [&] MUSTER_REQUIRES(mutex_) { return is_closed_ || !lane.waiting.empty(); });
       --lane.idle_count;
       if (lane.waiting.empty()) break;
       auto next = lane.waiting.extract(lane.waiting.begin());
@@ -117,12 +119,12 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
       users_code();
       return {};
     } catch (...) {
-      return fail(errc::unavailable, "it has thrown {}", to_text(std::current_exception()));
+      return fail(errc::unavailable, "it has thrown {}", muster::ice::to_text(std::current_exception()));
     }
   }
 
   void finish(std::uint64_t number, result<void> outcome) {
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     const auto finished = unanswered_.extract(number);
     if (finished && !outcome) outcome = fail(report(*finished.mapped().lane, outcome.error()));
     lock.unlock();
@@ -131,7 +133,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   /// Fails the jobs that exceed their deadline. It watches only the oldest job, because all jobs have the same timeout.
   void watch_deadlines() {
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     while (!unanswered_.empty()) {
       if (const auto deadline = unanswered_.begin()->second.deadline; clock::now() < deadline) {
         closed_.wait_until(lock, deadline);
@@ -142,7 +144,8 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
     has_watchdog_ = false;
   }
 
-  void fail_oldest(std::unique_lock<std::mutex>& lock, const error& cause) {
+  /// Releases `lock` meanwhile. The analysis does not see that, because it cannot follow a lock into a function.
+  void fail_oldest(std::unique_lock<std::mutex>& lock, const error& cause) MUSTER_REQUIRES(mutex_) {
     {
       const auto oldest = unanswered_.extract(unanswered_.begin());
       const auto never_called = oldest.mapped().lane->waiting.extract(oldest.key());
@@ -155,14 +158,14 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   const limits limits_;
   event_log& log_;
-  std::mutex mutex_;
+  checked_mutex mutex_;
   std::condition_variable closed_;
   std::condition_variable thread_ended_;
-  std::map<std::string, lane_state> lanes_;
-  std::map<std::uint64_t, pending_job> unanswered_;
-  std::uint64_t last_number_{0};
-  bool has_watchdog_{false};
-  bool is_closed_{false};
+  std::map<std::string, lane_state> lanes_ MUSTER_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, pending_job> unanswered_ MUSTER_GUARDED_BY(mutex_);
+  std::uint64_t last_number_ MUSTER_GUARDED_BY(mutex_){0};
+  bool has_watchdog_ MUSTER_GUARDED_BY(mutex_){false};
+  bool is_closed_ MUSTER_GUARDED_BY(mutex_){false};
 };
 
 filter_threads::filter_threads(limits bounds, event_log& log) : state_{std::make_shared<state>(bounds, log)} {}
@@ -171,4 +174,4 @@ void filter_threads::run(const std::string& lane, job work) { state_->run(lane, 
 
 void filter_threads::close() { state_->close(); }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

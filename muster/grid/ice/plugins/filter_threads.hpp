@@ -9,7 +9,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Runs plug-ins' filters. Each lane (one filter id or type) has its own queue and threads. Threads start on demand.
 class filter_threads final : public filter_executor {
@@ -37,4 +37,4 @@ class filter_threads final : public filter_executor {
   const std::shared_ptr<state> state_;  ///< shared with the threads that run the filters
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <future>
-#include <mutex>
 #include <utility>
 
 #include "muster/grid/catalog/descriptor/communicators.hpp"
@@ -12,7 +11,7 @@
 #include "muster/grid/locator/listing.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using registry::published_state;
@@ -37,7 +36,7 @@ const IceGrid::CommunicatorDescriptor* owner_of(const IceGrid::ServerDescriptor&
     return std::ranges::count(communicator.adapters, adapter, &IceGrid::AdapterDescriptor::id) != 0;
   };
   if (has_adapter(server)) return &server;
-  for (const auto& service : descriptor::services_of(server)) {
+  for (const auto& service : catalog::descriptor::services_of(server)) {
     if (has_adapter(*service.descriptor)) return service.descriptor.get();
   }
   return nullptr;
@@ -46,15 +45,15 @@ const IceGrid::CommunicatorDescriptor* owner_of(const IceGrid::ServerDescriptor&
 }  // namespace
 
 void plugin_facade::attach(std::shared_ptr<session_host> host) {
-  const std::unique_lock lock{mutex_};
+  const mutex_guard lock{mutex_};
   host_.swap(host);
 }
 
 template <typename Read>
 auto plugin_facade::with_replica(const Read& read) const {
-  const std::shared_lock lock{mutex_};
+  const reader_lock lock{mutex_};
   if (!host_) throw IceGrid::RegistryUnreachableException{"", "the replica is starting or stopping"};
-  const auto state = host_->service().current();
+  const auto state = host_->runtime().current();
   return read(*host_, *state);
 }
 
@@ -104,7 +103,7 @@ IceGrid::AdapterInfoSeq plugin_facade::getAdapterInfo(const std::string& id) con
     if (!entries) throw IceGrid::AdapterNotExistException{id};
     IceGrid::AdapterInfoSeq infos;
     for (const auto& entry : *entries) {
-      infos.push_back({std::string{entry.id}, to_proxy(host.communicator(), entry.proxy).value_or(nullptr),
+      infos.push_back({std::string{entry.id}, muster::ice::to_proxy(host.communicator(), entry.proxy).value_or(nullptr),
                        std::string{entry.replica_group}});
     }
     return infos;
@@ -115,7 +114,8 @@ IceGrid::ObjectInfo plugin_facade::getObjectInfo(const Ice::Identity& id) const 
   return with_replica([&](const session_host& host, const published_state& state) {
     const auto entry = locator::find_object_entry(state.view, catalog::view_of(id));
     if (!entry) throw IceGrid::ObjectNotRegisteredException{id};
-    return IceGrid::ObjectInfo{to_proxy(host.communicator(), entry->proxy).value_or(nullptr), std::string{entry->type}};
+    return IceGrid::ObjectInfo{muster::ice::to_proxy(host.communicator(), entry->proxy).value_or(nullptr),
+                               std::string{entry->type}};
   });
 }
 
@@ -137,8 +137,9 @@ std::string plugin_facade::getPropertyForAdapter(const std::string& adapter, con
     if (deployed == nullptr) return std::string{};
     const auto server = host.administration().server_info(deployed->entry.server);
     const auto* owner = server ? owner_of(*server->descriptor, adapter) : nullptr;
-    return owner != nullptr ? std::string{descriptor::property_index{owner->propertySet.properties}[name]} : "";
+    return owner != nullptr ? std::string{catalog::descriptor::property_index{owner->propertySet.properties}[name]}
+                            : "";
   });
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

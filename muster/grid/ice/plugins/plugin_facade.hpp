@@ -1,14 +1,14 @@
 #pragma once
 
 #include <memory>
-#include <shared_mutex>
 #include <string>
 
 #include <IceGrid/PluginFacade.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 class session_host;
 
@@ -54,8 +54,8 @@ class plugin_facade final : public IceGrid::RegistryPluginFacade {
   auto with_replica(const Read& read) const;
 
   const std::shared_ptr<registry_filters> filters_;
-  mutable std::shared_mutex mutex_;
-  std::shared_ptr<session_host> host_;
+  mutable checked_shared_mutex mutex_;
+  std::shared_ptr<session_host> host_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -12,7 +12,7 @@
 #include "muster/grid/daemon/settings/stock_properties.hpp"
 #include "muster/ice/base/start_failure.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 using facade_setter = void (*)(const std::shared_ptr<IceGrid::RegistryPluginFacade>&);
@@ -42,7 +42,7 @@ result<std::map<std::string, facade_setter>> find_registry_plugins(const config:
       // objects with the same names.
       ::on_exit([](int status, void*) { std::_Exit(status); }, nullptr);
       return fail(errc::incompatible, "{}={}: the plug-in is built for Ice's C++98 mapping; {}", name, value,
-                  plugin_rebuild_advice);
+                  muster::ice::plugin_rebuild_advice);
     }
     if (void* setter = library->getSymbol(setter_symbol)) {
       setters.emplace(name, reinterpret_cast<facade_setter>(setter));
@@ -63,8 +63,8 @@ result<void> offer_facade(const config::property_map& properties,
 result<config::property_map> without_registry_plugins(config::property_map properties) {
   const auto setters = find_registry_plugins(properties);
   if (!setters) return fail(setters.error());
-  for (const auto& [name, setter] : *setters) config::remove_plugin(properties, name);
+  for (const auto& [name, setter] : *setters) daemon::remove_plugin(properties, name);
   return properties;
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

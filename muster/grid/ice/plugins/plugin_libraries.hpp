@@ -10,7 +10,7 @@
 /// A *registry plug-in* is an Ice plug-in that links libIceGrid++11, from which it gets the facade. This program must
 /// not link that library, whose skeletons have the same names as Muster's. So these functions load the library of each
 /// `Ice.Plugin.*` property before Ice does, and look for the facade's setter in that library's dependencies.
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Passes `facade` to each registry plug-in. Call it before the communicator is made. Fails for a plug-in of Ice's
 /// C++98 mapping.
@@ -21,4 +21,4 @@ namespace muster::ice {
 /// collocated registry has its own communicator.
 [[nodiscard]] result<config::property_map> without_registry_plugins(config::property_map properties);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

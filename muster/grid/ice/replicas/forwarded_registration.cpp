@@ -6,7 +6,7 @@
 #include <Muster/Replica.h>
 #include <fmt/format.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 Muster::RegistrationFailure to_slice_failure(registry::registration_failure failure) {
@@ -72,4 +72,4 @@ registry::registration_outcome to_outcome(const std::exception_ptr& exception) {
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -7,7 +7,7 @@
 
 #include "muster/grid/registry/state/registration.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 // When a server registers an adapter or its process with a slave, the slave may forward the request to the master. The
 // master refuses such a request by throwing `Muster::RegistrationRefused`.
@@ -22,4 +22,4 @@ namespace muster::ice {
 [[nodiscard]] Ice::Context to_context(const std::optional<registry::registrant>& caller);
 [[nodiscard]] std::optional<registry::registrant> to_registrant(const Ice::Context& context);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -9,7 +9,7 @@
 #include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/proxies.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 constexpr duration look_interval = std::chrono::milliseconds{500};
@@ -42,7 +42,7 @@ std::string addresses_without_answer(const unreached_peer& peer) {
 
 }  // namespace
 
-reachability_watch::reachability_watch(Ice::CommunicatorPtr communicator, const config::registry_settings& settings,
+reachability_watch::reachability_watch(Ice::CommunicatorPtr communicator, const daemon::registry_settings& settings,
                                        registry::state_source current, std::function<void(unreachable)> on_change)
     : communicator_{std::move(communicator)},
       current_{std::move(current)},
@@ -72,7 +72,7 @@ void reachability_watch::look() {
 void reachability_watch::call(const locator::active_replica& replica, std::size_t port_index) {
   if (port_index == probed_ports.size()) return handle_outcome(replica.name, /*tried=*/{});
   const auto& port = probed_ports.at(port_index);
-  const auto proxy = to_proxy(communicator_, (replica.*port.endpoints).content()).value_or(nullptr);
+  const auto proxy = muster::ice::to_proxy(communicator_, (replica.*port.endpoints).content()).value_or(nullptr);
   if (!proxy) return call(replica, port_index + 1);
   const peer_request request{.proxy = proxy->ice_identity(replica_id_)->ice_connectionId("reachability"),
                              .timeout = timeout_,
@@ -91,4 +91,4 @@ void reachability_watch::handle_outcome(const std::string& name, const std::stri
   one = {strand_->now() + (tried.empty() ? call_interval : timeout_), failures, tried};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Opens a new connection to each port of each other active replica every few seconds. A slave opens its own connection
 /// to the master, so it works even if no machine can call it. Otherwise that would show only once it is needed.
@@ -20,7 +20,7 @@ class reachability_watch {
   using unreachable = std::map<std::string, std::string>;
 
   /// `on_change` runs on the watch's thread.
-  reachability_watch(Ice::CommunicatorPtr communicator, const config::registry_settings& settings,
+  reachability_watch(Ice::CommunicatorPtr communicator, const daemon::registry_settings& settings,
                      registry::state_source current, std::function<void(unreachable)> on_change);
   reachability_watch(const reachability_watch&) = delete;
   reachability_watch& operator=(const reachability_watch&) = delete;
@@ -50,4 +50,4 @@ class reachability_watch {
   const std::shared_ptr<os::strand> strand_{std::make_shared<os::strand>(os::strand::options{.name = "reachability"})};
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -7,7 +7,7 @@
 #include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/ice/base/byte_range.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 replica_link::replica_link(replication::peer_id id, Ice::ConnectionPtr connection, const Ice::Identity& remote,
                            std::size_t in_flight_bytes_max)
@@ -31,7 +31,7 @@ void replica_link::send(const replication::message& message, std::uint8_t versio
     const auto self = shared_from_this();
     try {
       oneway_->deliverAsync(
-          to_range(frame), nullptr,
+          muster::ice::to_range(frame), nullptr,
           [](const std::exception_ptr&) {},  // The connection's close callback reports the failure.
           [self, frame_bytes](bool) { self->in_flight_bytes_.fetch_sub(frame_bytes); });
     } catch (const Ice::LocalException&) {
@@ -58,4 +58,4 @@ void replica_link::close() noexcept {
   }
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -14,7 +14,7 @@
 #include "muster/grid/replication/protocol/framing.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// One connection between two replicas, used for messages in both directions. Either side may have opened it.
 ///
@@ -65,4 +65,4 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   replication::frame_assembly assembly_;  // used by the dispatch thread only
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -10,7 +10,7 @@
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 registry::registration_done make_reply_callback(std::function<void()> response,
@@ -30,7 +30,7 @@ registry::registration_done make_reply_callback(std::function<void()> response,
 void replica_servant::deliverAsync(byte_range content, std::function<void()> response,
                                    std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   if (const auto transport = transport_.lock(); transport && current.con) {
-    transport->handle_frame(current, to_view(content));
+    transport->handle_frame(current, muster::ice::to_view(content));
   }
   response();
 }
@@ -42,7 +42,7 @@ void replica_servant::setAdapterAsync(std::string adapter_id, std::string replic
       direct_proxy,
       [&](catalog::encoded_proxy proxy) {
         return registry::adapter_registration{std::move(adapter_id), std::move(replica_group_id), std::move(proxy),
-                                              remote_address(current.con), to_registrant(current.ctx)};
+                                              muster::ice::remote_address(current.con), to_registrant(current.ctx)};
       },
       std::move(response), std::move(exception), current);
 }
@@ -69,12 +69,12 @@ void replica_servant::handle_registration(const byte_range& encoded, const MakeR
     exception(to_slice({registry::registration_failure::unavailable, "this replica is shutting down"}));
     return;
   }
-  auto proxy = catalog::encoded_proxy::read(to_view(encoded));
+  auto proxy = catalog::encoded_proxy::read(muster::ice::to_view(encoded));
   if (!proxy) {
     exception(to_slice({registry::registration_failure::unavailable, proxy.error().message}));
     return;
   }
-  transport->service().registrations().handle_forwarded(link->id(), make_registration(std::move(*proxy)),
+  transport->runtime().registrations().handle_forwarded(link->id(), make_registration(std::move(*proxy)),
                                                         make_reply_callback(std::move(response), std::move(exception)));
 }
 
@@ -82,7 +82,7 @@ void replica_servant::shutdownAsync(std::function<void()> response, std::functio
                                     const Ice::Current& current) {
   const auto transport = transport_.lock();
   if (transport && current.con) {
-    if (const auto link = transport->link_of(current.con)) transport->service().roles().handle_shut_down(link->id());
+    if (const auto link = transport->link_of(current.con)) transport->runtime().roles().handle_shut_down(link->id());
   }
   response();
 }
@@ -95,14 +95,15 @@ void replica_servant::getProxyAsync(std::function<void(const std::shared_ptr<Ice
 
 void replica_servant::getAddressesAsync(std::function<void(const Muster::AddressSeq&)> response,
                                         std::function<void(std::exception_ptr)>, const Ice::Current& current) {
-  const bool may_know = !requires_roles(*current.adapter->getCommunicator()) ||
-                        (current.con && check_role(current.con, peer_kind::replica, /*claimed_name=*/std::nullopt));
+  const bool may_know = !muster::ice::requires_roles(*current.adapter->getCommunicator()) ||
+                        (current.con && muster::ice::check_role(current.con, muster::ice::peer_kind::replica,
+                                                                /*claimed_name=*/std::nullopt));
   response(may_know ? own_addresses() : Muster::AddressSeq{});
 }
 
 void replica_servant::getCallerAddressAsync(std::function<void(const std::string&)> response,
                                             std::function<void(std::exception_ptr)>, const Ice::Current& current) {
-  response(config::without_port(remote_address(current.con)));
+  response(config::without_port(muster::ice::remote_address(current.con)));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

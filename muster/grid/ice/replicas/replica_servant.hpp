@@ -5,11 +5,11 @@
 
 #include <Muster/Replica.h>
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 class replica_transport;
 
-/// Passes the requests of other replicas to `replica_transport` or `registry::service`. It never blocks.
+/// Passes the requests of other replicas to `replica_transport` or `registry::replica_runtime`. It never blocks.
 class replica_servant final : public Muster::Replica {
  public:
   explicit replica_servant(std::weak_ptr<replica_transport> transport) : transport_{std::move(transport)} {}
@@ -48,4 +48,4 @@ class replica_servant final : public Muster::Replica {
   std::weak_ptr<replica_transport> transport_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -9,15 +9,15 @@
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/peers/peer_connector.hpp"
-#include "muster/grid/ice/replicas/discovery_round.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
+#include "muster/grid/ice/replicas/search_round.hpp"
 #include "muster/grid/ice/trust/local_peers.hpp"
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
 bool is_closed(const Ice::ConnectionPtr& connection) {
@@ -51,7 +51,7 @@ replica_transport::replica_transport(Ice::CommunicatorPtr communicator, replica_
       connector_{peer_connector::of(communicator_)},
       options_{std::move(options)},
       verifies_peers_{communicator_->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
-      requires_roles_{requires_roles(*communicator_)},
+      requires_roles_{muster::ice::requires_roles(*communicator_)},
       log_{log} {}
 
 replica_transport::~replica_transport() = default;
@@ -62,15 +62,15 @@ void replica_transport::make_bidirectional_adapter() {
   bidirectional_adapter_->activate();
 }
 
-void replica_transport::attach(registry::service& service) { service_ = &service; }
+void replica_transport::attach(registry::replica_runtime& runtime) { runtime_ = &runtime; }
 
 void replica_transport::set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   own_proxy_ = internal;
 }
 
 std::shared_ptr<Ice::ObjectPrx> replica_transport::own_proxy() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return own_proxy_;
 }
 
@@ -88,9 +88,9 @@ std::shared_ptr<Ice::Object> replica_transport::servant() {
 
 void replica_transport::close() {
   std::vector<std::shared_ptr<replica_link>> links;
-  decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
+  decltype(pending_questions_) dropped;  // outlives the lock, because `~search_round` takes the same mutex
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     is_closed_ = true;
     for (const auto& [id, link] : links_) links.push_back(link);
     dropped.swap(pending_questions_);
@@ -99,30 +99,30 @@ void replica_transport::close() {
 }
 
 bool replica_transport::is_open() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return !is_closed_;
 }
 
-// --- Discovery of other replicas ---
+// --- The search for other replicas ---
 
-void replica_transport::discover(replication::discover request) {
-  decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
+void replica_transport::discover(replication::search_request request) {
+  decltype(pending_questions_) dropped;  // outlives the lock, because `~search_round` takes the same mutex
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (is_closed_) return;
     current_round_ = request.question.round;
     dropped.swap(pending_questions_);
   }
-  std::make_shared<discovery_round>(shared_from_this(), std::move(request))->start();
+  std::make_shared<search_round>(shared_from_this(), std::move(request))->start();
 }
 
 bool replica_transport::is_current(std::uint64_t round) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return round == current_round_;
 }
 
 bool replica_transport::expect_answer(const replica_link& link, std::uint64_t round, pending_question question) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (is_closed_ || round != current_round_ || !links_.contains(link.id().value())) return false;
   pending_questions_[link.id().value()] = std::move(question);
   return true;
@@ -130,7 +130,7 @@ bool replica_transport::expect_answer(const replica_link& link, std::uint64_t ro
 
 replica_transport::pending_question replica_transport::take_question(replication::peer_id peer,
                                                                      std::optional<std::uint64_t> round) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (round && round != current_round_) return {};
   auto pending = pending_questions_.extract(peer.value());
   return pending ? std::move(pending.mapped()) : pending_question{};
@@ -146,7 +146,7 @@ void replica_transport::forward(replication::peer_id master, registry::adapter_r
                                 registry::registration_done done) {
   forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
     const auto content = registration.proxy.content();
-    remote->setAdapterAsync(registration.adapter_id, registration.replica_group_id, to_range(content),
+    remote->setAdapterAsync(registration.adapter_id, registration.replica_group_id, muster::ice::to_range(content),
                             std::move(on_reply), std::move(on_failure), /*sent=*/nullptr,
                             to_context(registration.caller));
   });
@@ -156,7 +156,8 @@ void replica_transport::forward(replication::peer_id master, registry::process_r
                                 registry::registration_done done) {
   forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
     const auto content = registration.process.content();
-    remote->setServerProcessAsync(registration.server_id, to_range(content), std::move(on_reply), std::move(on_failure),
+    remote->setServerProcessAsync(registration.server_id, muster::ice::to_range(content), std::move(on_reply),
+                                  std::move(on_failure),
                                   /*sent=*/nullptr, to_context(registration.caller));
   });
 }
@@ -194,13 +195,13 @@ void replica_transport::shut_down(replication::peer_id slave) {
 // --- Incoming messages ---
 
 std::shared_ptr<replica_link> replica_transport::find(replication::peer_id peer) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto found = links_.find(peer.value());
   return found == links_.end() ? nullptr : found->second;
 }
 
-std::shared_ptr<replica_link> replica_transport::find(const std::string& name, const replication::history& own) const {
-  const std::lock_guard lock{mutex_};
+std::shared_ptr<replica_link> replica_transport::find(const std::string& name, const lineage::history& own) const {
+  const mutex_guard lock{mutex_};
   const auto found = std::ranges::find_if(handshakes_, [&](const handshake& one) {
     return one.name == name && !one.database.is_none() && (!own.has_database() || one.database == own.database);
   });
@@ -208,21 +209,21 @@ std::shared_ptr<replica_link> replica_transport::find(const std::string& name, c
 }
 
 void replica_transport::note_handshake(const replica_link& link, const replication::self_description& sender) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (!links_.contains(link.id().value())) return;
   std::erase_if(handshakes_, [&](const handshake& one) { return one.peer == link.id(); });
   handshakes_.insert(handshakes_.begin(), {link.id(), sender.name, sender.history.database});
 }
 
 bool replica_transport::is_replica(replication::peer_id peer) const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return std::ranges::count(handshakes_, peer, &handshake::peer) != 0;
 }
 
 std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPtr& connection) {
   std::shared_ptr<replica_link> link;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (is_closed_) return nullptr;
     if (const auto found = peer_by_connection_.find(connection.get()); found != peer_by_connection_.end()) {
       return links_.at(found->second);
@@ -251,7 +252,7 @@ std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPt
 void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
   replication::peer_id peer;
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const auto found = peer_by_connection_.find(connection.get());
     if (found == peer_by_connection_.end()) return;
     peer = replication::peer_id{found->second};
@@ -259,24 +260,25 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
     links_.erase(peer.value());
     std::erase_if(handshakes_, [&](const handshake& one) { return one.peer == peer; });
   }
-  service_->inbox().handle_peer_gone(peer);
+  runtime_->driver().post_peer_gone(peer);
   if (const auto asked = take_question(peer); asked.round) asked.round->handle_closed(asked);
 }
 
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
                                                                   const replication::self_description& sender) const {
   if (requires_roles_) {
-    if (const auto trusted = check_role(connection, peer_kind::replica, sender.name); !trusted) {
+    if (const auto trusted = muster::ice::check_role(connection, muster::ice::peer_kind::replica, sender.name);
+        !trusted) {
       return trusted.error().message;
     }
   }
   if (!options_.requires_certificate_name) {
     // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but the property applies to all
     // endpoints of the process. Replicas must still have a certificate, so check that here.
-    if (!verifies_peers_ || !is_anonymous(connection)) return std::nullopt;
+    if (!verifies_peers_ || !muster::ice::is_anonymous(connection)) return std::nullopt;
     return "the peer has sent no certificate; over TLS, replicas accept only peers that have one";
   }
-  const auto name = peer_common_name(connection);
+  const auto name = muster::ice::peer_common_name(connection);
   if (!name) {
     return fmt::format(
         "{}; IceGrid.Registry.RequireReplicaCertCN requires the replica's name as the CN of its certificate",
@@ -304,7 +306,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   if (is_closed(link.connection())) return false;
   // Check the user only at the first handshake, because a peer may close its socket right after its last message.
   if (!is_replica(link.id())) {
-    if (const auto trusted = check_caller(request, service().current()->view.state.tokens(), log_); !trusted) {
+    if (const auto trusted = check_caller(request, runtime().current()->view.state.tokens(), log_); !trusted) {
       refuse(link, message, trusted.error().message);
       return false;
     }
@@ -316,7 +318,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   const auto problem = certificate_problem(link.connection(), *sender);
   if (!problem) {
     note_handshake(link, *sender);
-    service_->trust().handle_replica(origin, *sender);
+    runtime_->trust().handle_replica(origin, *sender);
     return true;
   }
   const auto& reason = *problem;
@@ -335,7 +337,7 @@ void replica_transport::refuse(replica_link& link, const replication::message& m
                                .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),
                                .from = *replication::claimed_sender(message)};
   refusal.from.name = options_.replica_name;
-  refusal.from.role = service().current()->role;
+  refusal.from.role = runtime().current()->role;
   if (const auto* request = std::get_if<replication::open>(&message)) {
     refusal.attempt = request->attempt;
   } else if (!std::holds_alternative<replication::describe>(message)) {
@@ -351,7 +353,7 @@ void replica_transport::handle_refused_question(const replica_link& link, const 
   if (!asked.round) return;
   asked.round->handle_rejection(asked, refusal.message);
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     if (std::exchange(logged_refusal_, refusal.message) == refusal.message) return;
   }
   log_.write(
@@ -375,7 +377,9 @@ void replica_transport::handle_frame(const Ice::Current& request, byte_view fram
   if (!*message) {
     // Check the role in the peer's certificate although the message is still incomplete. Otherwise an untrusted peer
     // could make this replica buffer the message for ever.
-    if (requires_roles_ && !check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt)) link->close();
+    if (requires_roles_ &&
+        !muster::ice::check_role(connection, muster::ice::peer_kind::replica, /*claimed_name=*/std::nullopt))
+      link->close();
     return;
   }
   if (!accepts_sender(*link, **message, request)) {
@@ -389,7 +393,7 @@ void replica_transport::handle_frame(const Ice::Current& request, byte_view fram
     const auto asked = take_question(link->id(), answer->round);
     if (asked.round) return asked.round->handle_answer(asked, *link, *answer);
   }
-  service_->inbox().handle_message(link->id(), std::move(**message));
+  runtime_->driver().post_message(link->id(), std::move(**message));
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,12 +13,13 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/event.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 #include "muster/grid/ice/replicas/replica_link.hpp"
 #include "muster/grid/registry/replica/transport.hpp"
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 class peer_connector;
 
@@ -30,7 +30,7 @@ struct replica_transport_options {
   /// endpoint of the default locator. The plug-in's locator has no endpoints, so `discover` first asks it for those
   /// of all replicas.
   bool locator_is_discovered{false};
-  std::chrono::milliseconds discovery_timeout{2000};
+  std::chrono::milliseconds search_timeout{2000};
   std::chrono::milliseconds forward_timeout{5000};
   std::size_t in_flight_bytes_max{std::size_t{64} * 1024 * 1024};
   /// IceGrid.Registry.RequireReplicaCertCN: the CN of a peer's certificate must be the name that the peer claims.
@@ -46,7 +46,8 @@ struct replica_transport_options {
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.
 ///
 /// Each connection gets its own `peer_id` and carries requests in both directions, whichever side opened it. No
-/// function blocks: outgoing requests are asynchronous, and incoming messages are passed to `registry::service`.
+/// function blocks: outgoing requests are asynchronous, and incoming messages are passed to
+/// `registry::replica_runtime`.
 class replica_transport final : public registry::transport, public std::enable_shared_from_this<replica_transport> {
  public:
   [[nodiscard]] static std::shared_ptr<replica_transport> make(Ice::CommunicatorPtr communicator,
@@ -55,13 +56,15 @@ class replica_transport final : public registry::transport, public std::enable_s
 
   /// Sets the service that receives incoming messages. Call this before the first message can arrive. The service must
   /// outlive the communicator's adapters.
-  void attach(registry::service& service);
+  void attach(registry::replica_runtime& runtime);
   /// Sets the handler for API requests that other replicas forward. Call it before the first message can arrive.
-  void offer_routes(api::forwarder take) { routes_ = std::move(take); }
-  [[nodiscard]] const api::forwarder& routes() const noexcept { return routes_; }
+  void offer_routes(front_end::api::forwarder take) { routes_ = std::move(take); }
+  [[nodiscard]] const front_end::api::forwarder& routes() const noexcept { return routes_; }
   /// Forwards an API request to the master, and waits for as long as the session with the master lasts. If this replica
-  /// is the master or has none, the request goes to the replica that it names (`api::replica_named_by`) instead.
-  void forward_route(const api::credentials& sender, const api::request& asked, const api::responder& done);
+  /// is the master or has none, the request goes to the replica that it names (`front_end::api::replica_named_by`)
+  /// instead.
+  void forward_route(const front_end::api::credentials& sender, const front_end::api::request& asked,
+                     const front_end::api::responder& done);
   /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> own_proxy() const;
@@ -74,14 +77,14 @@ class replica_transport final : public registry::transport, public std::enable_s
   void close();
 
   void send(replication::outgoing message) override;
-  void discover(replication::discover request) override;
+  void discover(replication::search_request request) override;
   void forward(replication::peer_id master, registry::adapter_registration registration,
                registry::registration_done done) override;
   void forward(replication::peer_id master, registry::process_registration registration,
                registry::registration_done done) override;
   void shut_down(replication::peer_id slave) override;
-  void inspect(replication::peer_id slave, const node_protocol::inspection& request,
-               const node_protocol::inspection_done& done) override;
+  void inspect(replication::peer_id slave, const node::protocol::inspection& request,
+               const node::protocol::inspection_done& done) override;
 
   // `replica_servant` calls the following functions.
   /// Returns the connection's link, and makes the link if there is none yet. Null after `close`.
@@ -89,12 +92,12 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Whether the peer has identified itself as a replica in an accepted handshake.
   [[nodiscard]] bool is_replica(replication::peer_id peer) const;
   void handle_frame(const Ice::Current& request, byte_view frame);
-  [[nodiscard]] registry::service& service() const noexcept { return *service_; }
+  [[nodiscard]] registry::replica_runtime& runtime() const noexcept { return *runtime_; }
   [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
 
  private:
-  class discovery_round;
-  friend class discovery_round;
+  class search_round;
+  friend class search_round;
   struct pending_question;
 
   replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
@@ -102,7 +105,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] std::shared_ptr<replica_link> find(replication::peer_id peer) const;
   /// Returns the link of the latest handshake with the replica `name`, or null. Ignores replicas that have no database.
   /// If the history `own` has a database, also ignores replicas with a different one.
-  [[nodiscard]] std::shared_ptr<replica_link> find(const std::string& name, const replication::history& own) const;
+  [[nodiscard]] std::shared_ptr<replica_link> find(const std::string& name, const lineage::history& own) const;
   void note_handshake(const replica_link& link, const replication::self_description& sender);
   /// Forwards a registration to the master. `send` starts the request. It gets the master's proxy and the callbacks for
   /// success and failure.
@@ -112,10 +115,10 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] bool is_current(std::uint64_t round) const;
   /// Records that a `describe` request awaits its answer on `link`. Returns false if the link has closed, or a later
-  /// discovery round has begun.
+  /// search round has begun.
   [[nodiscard]] bool expect_answer(const replica_link& link, std::uint64_t round, pending_question question);
   /// Removes and returns the `describe` request that awaits the peer's answer. The result has a null `round` if no
-  /// request is pending, or if the argument `round` names a discovery round other than the current one.
+  /// request is pending, or if the argument `round` names a search round other than the current one.
   [[nodiscard]] pending_question take_question(replication::peer_id peer, std::optional<std::uint64_t> round = {});
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message,
                                     const Ice::Current& request);
@@ -124,7 +127,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
-  /// Logs that a peer has rejected this replica's `describe` request, and informs the discovery round. Does nothing
+  /// Logs that a peer has rejected this replica's `describe` request, and informs the search round. Does nothing
   /// unless such a request is pending on `link`.
   void handle_refused_question(const replica_link& link, const replication::refused& refusal);
 
@@ -134,35 +137,39 @@ class replica_transport final : public registry::transport, public std::enable_s
   const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
   const bool requires_roles_;
   event_log& log_;
-  registry::service* service_{nullptr};
-  api::forwarder routes_;
+  registry::replica_runtime* runtime_{nullptr};
+  front_end::api::forwarder routes_;
   /// An adapter without endpoints, which serves requests on the connections that this replica opened.
   Ice::ObjectAdapterPtr bidirectional_adapter_;
-  std::shared_ptr<Ice::ObjectPrx> own_proxy_;
 
-  mutable std::mutex mutex_;  // never held while the service or a proxy is called
-  std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_;
-  std::unordered_map<const Ice::Connection*, std::uint64_t> peer_by_connection_;
-  std::uint64_t last_peer_id_{0};
+  mutable checked_mutex mutex_;  // never held while the service or a proxy is called
+  std::shared_ptr<Ice::ObjectPrx> own_proxy_ MUSTER_GUARDED_BY(mutex_);
+  std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_ MUSTER_GUARDED_BY(mutex_);
+  std::unordered_map<const Ice::Connection*, std::uint64_t> peer_by_connection_ MUSTER_GUARDED_BY(mutex_);
+  std::uint64_t last_peer_id_ MUSTER_GUARDED_BY(mutex_){0};
   struct handshake {
     replication::peer_id peer;
     std::string name;
     uuid database;
   };
-  std::vector<handshake> handshakes_;  ///< the most recent handshake of each link, newest first
+  /// The most recent handshake of each link, newest first.
+  std::vector<handshake> handshakes_ MUSTER_GUARDED_BY(mutex_);
   /// A `describe` message that waits for its answer.
   struct pending_question {
-    std::shared_ptr<discovery_round> round{};
+    std::shared_ptr<search_round> round{};
     std::shared_ptr<Ice::ObjectPrx> replica{};
-    std::string key{};      ///< the replica's key in the round's `search_ledger`
+    std::string key{};      ///< the replica's key in the round's `search_state`
     std::string address{};  ///< the address at which the replica was reached
     bool is_retry{false};
   };
-  std::uint64_t current_round_{0};  ///< the number of the latest discovery round; earlier rounds stop sending requests
-  std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< keyed by peer id
-  std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures
-  std::string logged_refusal_;  ///< the message of the refusal that was logged last, to avoid repeats
-  bool is_closed_{false};
+  /// The number of the latest search round; earlier rounds stop sending requests.
+  std::uint64_t current_round_ MUSTER_GUARDED_BY(mutex_){0};
+  /// Keyed by peer id.
+  std::unordered_map<std::uint64_t, pending_question> pending_questions_ MUSTER_GUARDED_BY(mutex_);
+  std::set<std::string> logged_failures_ MUSTER_GUARDED_BY(mutex_);  ///< the last search round's failures
+  /// The message of the refusal that was logged last, to avoid repeats.
+  std::string logged_refusal_ MUSTER_GUARDED_BY(mutex_);
+  bool is_closed_ MUSTER_GUARDED_BY(mutex_){false};
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

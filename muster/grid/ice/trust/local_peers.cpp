@@ -2,32 +2,32 @@
 
 #include <cstdint>
 #include <cstdlib>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 
 #include <Ice/Ice.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/node/processes/account.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 namespace {
 
+checked_mutex administrators_mutex;
 /// The users who have shown an administrator's token to this process. A server agent's replica learns them, and its
 /// node needs them too, although the two share no communicator.
-std::set<uid_t> administrators;
-std::mutex administrators_mutex;
+std::set<uid_t> administrators MUSTER_GUARDED_BY(administrators_mutex);
 
 struct local_peer {
   std::optional<uid_t> user{};  ///< unknown if the peer is on another machine, has closed its socket, or uses TLS
   bool is_callee{false};
 
-  [[nodiscard]] bool is_trusted() const { return user == uid_t{0} || user == os::own_user_id(); }
+  [[nodiscard]] bool is_trusted() const { return user == uid_t{0} || user == node::processes::own_user_id(); }
 };
 
 local_peer local_peer_of(const Ice::ConnectionPtr& connection) try {
@@ -35,8 +35,8 @@ local_peer local_peer_of(const Ice::ConnectionPtr& connection) try {
   const auto remote = config::parse_ip_address(tcp ? tcp->remoteAddress : "");
   const auto local = config::parse_ip_address(tcp ? tcp->localAddress : "");
   if (!remote || !local) return {};
-  return {os::owner_of({remote->octets, static_cast<std::uint16_t>(tcp->remotePort),
-                        static_cast<std::uint16_t>(tcp->localPort), local->octets}),
+  return {node::processes::owner_of({remote->octets, static_cast<std::uint16_t>(tcp->remotePort),
+                                     static_cast<std::uint16_t>(tcp->localPort), local->octets}),
           !tcp->incoming};
 } catch (const Ice::LocalException&) {
   return {};  // The connection is closed.
@@ -67,9 +67,9 @@ result<void> check_caller(const Ice::Current& request, const catalog::token_map&
   const auto peer = local_peer_of(request.con);
   if (peer.is_callee || peer.is_trusted()) return {};
   const auto shown = request.ctx.find("token");
-  const auto* token = shown != request.ctx.end() ? tokens.get(os::hash_of_token(shown->second)) : nullptr;
+  const auto* token = shown != request.ctx.end() ? tokens.get(daemon::hash_of_token(shown->second)) : nullptr;
   if (token != nullptr && token->content.right == "admin") {
-    const std::scoped_lock lock{administrators_mutex};
+    const mutex_guard lock{administrators_mutex};
     if (peer.user) administrators.insert(*peer.user);
     return {};
   }
@@ -78,7 +78,7 @@ result<void> check_caller(const Ice::Current& request, const catalog::token_map&
       "MUSTER_TOKEN, but this one's socket {}",
       owner_text(peer));
   log.write(event{severity::error, "local_peer_refused"}
-                .with("address", remote_address(request.con))
+                .with("address", muster::ice::remote_address(request.con))
                 .with("message", reason));
   return fail(error{errc::permission_denied, reason});
 }
@@ -88,19 +88,20 @@ result<void> check_callee(const Ice::Communicator& communicator, const Ice::Conn
   const auto peer = local_peer_of(connection);
   const bool has_joined = communicator.getProperties()->getProperty("Muster.Registry.FirstRole") == "slave";
   if (peer.is_trusted() || (has_joined && !own_token().empty())) return {};
-  const std::scoped_lock lock{administrators_mutex};
+  const mutex_guard lock{administrators_mutex};
   if (peer.user && administrators.contains(*peer.user)) return {};
   return fail(errc::permission_denied,
               "the socket at {} {}, so it is not trusted as a replica; to join another user's grid without TLS, set "
               "MUSTER_TOKEN to the token of one of its administrators",
-              remote_address(connection), owner_text(peer));
+              muster::ice::remote_address(connection), owner_text(peer));
 }
 
 Ice::Context credentials_for(const Ice::ConnectionPtr& connection) {
-  if (os::own_user_id() == 0 || own_token().empty()) return {};
+  if (node::processes::own_user_id() == 0 || own_token().empty()) return {};
   const auto peer = local_peer_of(connection);
-  return peer.is_callee && peer.user && peer.user != os::own_user_id() ? Ice::Context{{"token", own_token()}}
-                                                                       : Ice::Context{};
+  return peer.is_callee && peer.user && peer.user != node::processes::own_user_id()
+             ? Ice::Context{{"token", own_token()}}
+             : Ice::Context{};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -11,7 +11,7 @@
 /// A grid without TLS on a single machine identifies its replicas and nodes by the users who own their sockets. The
 /// checks in this file pass unless `Muster.Peers.RequireOwnUser` is set. They always accept root and this process's
 /// user, and fail with `permission_denied` and a sentence for the peer's operator. Any thread may call them.
-namespace muster::ice {
+namespace muster::grid::ice {
 
 [[nodiscard]] bool requires_own_user(const Ice::Communicator& communicator);
 
@@ -31,4 +31,4 @@ namespace muster::ice {
 /// this process is not root, and has connected without TLS to another user of this machine.
 [[nodiscard]] Ice::Context credentials_for(const Ice::ConnectionPtr& connection);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

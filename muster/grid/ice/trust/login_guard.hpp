@@ -6,7 +6,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Keeps a command from sending its password to a machine that only poses as a replica. The check applies if the grid's
 /// certificates have roles. `Muster.Tls.RequireRoles` says whether they do. If it is unset, roles are assumed once any
@@ -30,4 +30,4 @@ class login_guard {
   bool has_roles_;
 };
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -7,19 +7,20 @@
 #include "muster/ice/base/remote_address.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 trust::peer peer_of(const Ice::ConnectionPtr& connection) {
-  trust::peer out{remote_address(connection)};
+  trust::peer out{muster::ice::remote_address(connection)};
   if (!connection) return out;
-  if (const auto certificate = received_certificate(connection)) {
-    out.certificate = os::credential_of(*dynamic_cast<const IceSSL::OpenSSL::Certificate&>(**certificate).getCert());
+  if (const auto certificate = muster::ice::received_certificate(connection)) {
+    out.certificate =
+        daemon::credential_of(*dynamic_cast<const IceSSL::OpenSSL::Certificate&>(**certificate).getCert());
   }
   return out;
 }
 
-os::revocation_gate install_revocation_gate(const Ice::CommunicatorPtr& communicator, event_log& log) {
-  return {tls_context_of(communicator), log};
+daemon::revocation_gate install_revocation_gate(const Ice::CommunicatorPtr& communicator, event_log& log) {
+  return {muster::ice::tls_context_of(communicator), log};
 }
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -7,7 +7,7 @@
 #include "muster/grid/daemon/revocation_gate.hpp"
 #include "muster/grid/trust/credential.hpp"
 
-namespace muster::ice {
+namespace muster::grid::ice {
 
 /// Returns the peer's address and certificate. The certificate is empty unless the peer has sent one. The connection
 /// may be null or closed.
@@ -15,6 +15,6 @@ namespace muster::ice {
 
 /// Installs the check for revoked certificates in the communicator's TLS context. Call this before the communicator has
 /// a connection. `log` must outlive the communicator.
-[[nodiscard]] os::revocation_gate install_revocation_gate(const Ice::CommunicatorPtr& communicator, event_log& log);
+[[nodiscard]] daemon::revocation_gate install_revocation_gate(const Ice::CommunicatorPtr& communicator, event_log& log);
 
-}  // namespace muster::ice
+}  // namespace muster::grid::ice

@@ -16,7 +16,7 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// Looks up an account by name or by user id. `look_up` is getpwnam_r(3) or getpwuid_r(3).
@@ -31,7 +31,9 @@ result<account> look_up_account(int (*look_up)(Key, passwd*, char*, std::size_t,
          buffer.size() < entry_bytes_max) {
     buffer.resize(buffer.size() * 2);
   }
-  if (failure != 0) return fail(errc::unavailable, "cannot look up the user '{}': {}", name, system_message(failure));
+  if (failure != 0) {
+    return fail(errc::unavailable, "cannot look up the user '{}': {}", name, os::system_message(failure));
+  }
   if (found == nullptr) return fail(errc::invalid_argument, "the user '{}' has no account on this machine", name);
   return account{entry.pw_name, entry.pw_uid, entry.pw_gid, entry.pw_dir, entry.pw_shell};
 }
@@ -127,7 +129,7 @@ result<bool> is_known_id(uid_t id) {
   group* found = nullptr;
   const int failure = ::getgrgid_r(id, &entry, buffer.data(), buffer.size(), &found);
   if (failure == 0) return found != nullptr;
-  return fail(errc::unavailable, "cannot look up the group {}: {}", id, system_message(failure));
+  return fail(errc::unavailable, "cannot look up the group {}: {}", id, os::system_message(failure));
 }
 
 uid_t own_user_id() { return ::geteuid(); }
@@ -158,4 +160,4 @@ std::vector<gid_t> groups_of(const account& user) {
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

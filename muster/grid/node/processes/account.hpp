@@ -9,7 +9,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/node/processes/proc_text.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 struct account {
   std::string name;
@@ -46,4 +46,4 @@ struct account {
 /// The groups that initgroups(3) would set. The call blocks while it queries the group database.
 [[nodiscard]] std::vector<gid_t> groups_of(const account& user);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -7,12 +7,13 @@
 
 #include <cerrno>
 #include <csignal>
+#include <mutex>
 
 #include "muster/grid/node/processes/process_list.hpp"
 #include "muster/grid/node/processes/signal_names.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The eventfd that SIGCHLD triggers. It is never closed, because the signal handler may run at any time.
@@ -47,7 +48,7 @@ result<int> child_reaper::start() {
   action.sa_handler = on_child_signal;
   action.sa_flags = SA_RESTART | SA_NOCLDSTOP;
   if (child_event() < 0 || ::sigaction(SIGCHLD, &action, nullptr) != 0) {
-    return fail(errc::unavailable, "cannot watch processes: {}", system_message(errno));
+    return fail(errc::unavailable, "cannot watch processes: {}", os::system_message(errno));
   }
   // Become the parent of orphaned descendants. A failure is ignored: process 1 then gets them, and only their exit
   // statuses are lost.
@@ -58,12 +59,12 @@ result<int> child_reaper::start() {
 }
 
 std::shared_ptr<child_reaper::claim> child_reaper::claim_exit(pid_t pid) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return claims_[pid] = std::make_shared<claim>(claim{pid});
 }
 
 std::optional<process_exit> child_reaper::take_exit(claim& claimed) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (const auto found = claims_.find(claimed.pid); found != claims_.end() && found->second.get() == &claimed) {
     claimed.exit = reap(claimed.pid);
     claims_.erase(found);
@@ -72,16 +73,16 @@ std::optional<process_exit> child_reaper::take_exit(claim& claimed) {
 }
 
 std::vector<pid_t> child_reaper::unclaimed_children() {
-  const std::lock_guard lock{mutex_};  // the kernel's list may skip a child if another is reaped meanwhile
+  const mutex_guard lock{mutex_};  // the kernel's list may skip a child if another is reaped meanwhile
   auto children = children_of(::getpid());
-  std::erase_if(children, [this](pid_t child) { return claims_.contains(child); });
+  std::erase_if(children, [this](pid_t child) MUSTER_REQUIRES(mutex_) { return claims_.contains(child); });
   return children;
 }
 
 bool child_reaper::reap_ended() {
   eventfd_t ignored{};
   ::eventfd_read(child_event(), &ignored);
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   while (true) {
     siginfo_t info{};
     if (::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0) return true;
@@ -95,4 +96,4 @@ bool child_reaper::reap_ended() {
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -10,9 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 struct process_exit {
   bool has_failed{};
@@ -50,9 +51,10 @@ class child_reaper {
   [[nodiscard]] bool reap_ended();
 
  private:
-  std::shared_mutex starts_;
-  std::mutex mutex_;
-  std::map<pid_t, std::shared_ptr<claim>> claims_;  ///< the claims on processes that are not reaped yet
+  std::shared_mutex starts_;  // tidy: allow, because it guards no data, and `protect_new_child` hands out its lock
+  checked_mutex mutex_;
+  /// The claims on processes that are not reaped yet.
+  std::map<pid_t, std::shared_ptr<claim>> claims_ MUSTER_GUARDED_BY(mutex_);
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -10,7 +10,7 @@
 #include <cstdio>
 #include <memory>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// Writes all of `content`. Returns false and sets `errno` if it fails.
@@ -40,11 +40,11 @@ result<directory> directory::open_or_make(const std::filesystem::path& location,
   while (absolute.size() > 1 && absolute.ends_with('/')) absolute.pop_back();
   const auto failure_to = [&](std::string_view verb) {
     const int errno_value = errno;
-    return storage_failure(errno_value, fmt::format("cannot {} the directory '{}'", verb, absolute));
+    return os::storage_failure(errno_value, fmt::format("cannot {} the directory '{}'", verb, absolute));
   };
   const bool is_new = ::mkdir(absolute.c_str(), mode) == 0;
   if (!is_new && errno != EEXIST) return failure_to("make");
-  file_descriptor opened{::open(absolute.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  os::file_descriptor opened{::open(absolute.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!opened) return failure_to("open");
   if (is_new) (void)::fchmod(opened.get(), mode);  // ignore errors: some file systems do not support modes
   return directory{std::move(opened), std::move(absolute)};
@@ -54,7 +54,7 @@ std::string directory::path_of(std::string_view name) const { return fmt::format
 
 std::unexpected<error> directory::failure(std::string_view verb, std::string_view name) const {
   const int errno_value = errno;
-  return storage_failure(errno_value, fmt::format("cannot {} '{}'", verb, path_of(name)));
+  return os::storage_failure(errno_value, fmt::format("cannot {} '{}'", verb, path_of(name)));
 }
 
 result<std::vector<std::string>> directory::names() const {
@@ -63,7 +63,7 @@ result<std::vector<std::string>> directory::names() const {
   if (listing_fd < 0) return failure("list", "");
   const std::unique_ptr<DIR, int (*)(DIR*)> listing{::fdopendir(listing_fd), &::closedir};
   if (!listing) {
-    const file_descriptor closer{listing_fd};
+    const os::file_descriptor closer{listing_fd};
     return failure("list", "");
   }
   std::vector<std::string> out;
@@ -84,7 +84,7 @@ result<directory> directory::open_child(const std::string& name) const {
 result<void> directory::make_child(const std::string& name, const std::optional<account>& owner) const {
   if (::mkdirat(fd(), name.c_str(), public_mode) != 0) return errno == EEXIST ? result<void>{} : failure("make", name);
   if (!owner) return {};
-  const file_descriptor child = open_file(name, O_RDONLY | O_DIRECTORY);
+  const os::file_descriptor child = open_file(name, O_RDONLY | O_DIRECTORY);
   if (!child || ::fchown(child.get(), owner->user, owner->group) != 0) return failure("change the owner of", name);
   return {};
 }
@@ -94,13 +94,13 @@ result<directory> directory::open_or_make_child(const std::string& name, const s
   return open_child(name);
 }
 
-file_descriptor directory::open_file(const std::string& name, int flags) const {
-  return file_descriptor{
-      ::openat(fd(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, file_mode)};
+os::file_descriptor directory::open_file(const std::string& name, int flags) const {
+  return os::file_descriptor{
+      ::openat(fd(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, os::file_mode)};
 }
 
 result<std::string> directory::read(const std::string& name, std::size_t bytes_max) const {
-  const file_descriptor in = open_file(name, O_RDONLY);
+  const os::file_descriptor in = open_file(name, O_RDONLY);
   if (!in && errno == ENOENT) return "";
   std::string out(bytes_max, '\0');
   const ssize_t bytes_read = in ? ::read(in.get(), out.data(), out.size()) : -1;
@@ -114,7 +114,7 @@ result<void> directory::write(const std::string& name, std::string_view content,
   if (!content.empty() && read(name, content.size() + 1).value_or("") == content) return {};
   constexpr const char* temporary = ".new";
   ::unlinkat(fd(), temporary, 0);
-  const file_descriptor out = open_file(temporary, O_WRONLY | O_CREAT | O_EXCL);
+  const os::file_descriptor out = open_file(temporary, O_WRONLY | O_CREAT | O_EXCL);
   const bool is_complete =
       out && write_fully(out.get(), content) && (!owner || ::fchown(out.get(), owner->user, owner->group) == 0);
   if (is_complete && ::renameat(fd(), temporary, fd(), name.c_str()) == 0) return {};
@@ -123,4 +123,4 @@ result<void> directory::write(const std::string& name, std::string_view content,
   return write_error;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -10,7 +10,7 @@
 #include "muster/grid/node/processes/account.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Checks that `name` can name an entry of a directory. For example, it refuses `..` and `a/b`.
 [[nodiscard]] result<void> check_file_name(const std::string& name);
@@ -42,7 +42,7 @@ class directory {
                                                      const std::optional<account>& owner) const;
 
   /// Opens a file with these flags of open(2). Does not block if the file is a pipe. Sets `errno` on failure.
-  [[nodiscard]] file_descriptor open_file(const std::string& name, int flags) const;
+  [[nodiscard]] os::file_descriptor open_file(const std::string& name, int flags) const;
   /// The first bytes of a file; empty if it is missing.
   [[nodiscard]] result<std::string> read(const std::string& name, std::size_t bytes_max) const;
   /// Replaces a file atomically, unless it already has this content. Does not sync to disk. Only one thread at a time
@@ -54,10 +54,10 @@ class directory {
   [[nodiscard]] std::unexpected<error> failure(std::string_view verb, std::string_view name) const;
 
  private:
-  directory(file_descriptor opened, std::string location) : fd_{std::move(opened)}, path_{std::move(location)} {}
+  directory(os::file_descriptor opened, std::string location) : fd_{std::move(opened)}, path_{std::move(location)} {}
 
-  file_descriptor fd_;
+  os::file_descriptor fd_;
   std::string path_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

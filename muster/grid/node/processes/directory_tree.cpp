@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <tuple>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The depth is limited because each level needs a file descriptor and stack space.
@@ -51,7 +51,7 @@ result<void> chown_recursively(const directory& folder, uid_t old_owner, const a
   const auto entries = list_unless_too_deep(folder, depth);
   if (!entries) return fail(entries.error());
   for (const std::string& name : *entries) {
-    const file_descriptor entry = folder.open_file(name, O_PATH);
+    const os::file_descriptor entry = folder.open_file(name, O_PATH);
     if (!entry && errno == ENOENT) continue;
     struct stat status{};
     if (!entry || ::fstat(entry.get(), &status) != 0) return folder.failure("open", name);
@@ -82,4 +82,4 @@ result<void> chown_tree(const directory& top, const account& owner) {
   return chown_recursively(top, status.st_uid, owner, /*depth=*/0);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -5,7 +5,7 @@
 
 #include "muster/grid/node/processes/directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Deletes a file, or a directory with its content. Does not follow symbolic links or enter mounted file systems. It is
 /// not an error if `name` does not exist. If one entry cannot be deleted, the function still deletes the others. It
@@ -17,4 +17,4 @@ namespace muster::os {
 /// follow symbolic links. `top` gets its new owner last, so that the next call does not skip a half-changed tree.
 [[nodiscard]] result<void> chown_tree(const directory& top, const account& owner);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -6,7 +6,7 @@
 #include <cctype>
 #include <cstdlib>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The environment variable that names the one variable that child processes must not inherit.
@@ -148,4 +148,4 @@ std::vector<std::string> environment::paths_for(const std::string& program) cons
   return out;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -9,7 +9,7 @@
 
 #include "muster/grid/node/processes/account.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 class environment {
  public:
@@ -55,4 +55,4 @@ class environment {
   std::map<std::string, std::string, std::less<>> variables_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 using texts = std::vector<std::string>;
@@ -37,4 +37,4 @@ TEST(environment, searches_the_path_only_for_a_bare_name) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

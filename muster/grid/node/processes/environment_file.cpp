@@ -10,7 +10,7 @@
 #include "muster/grid/node/processes/file_user_guard.hpp"
 #include "muster/grid/node/processes/regular_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 constexpr std::uint64_t environment_file_bytes_max = std::uint64_t{512} << 10U;
@@ -23,7 +23,7 @@ bool is_in_trusted_directory(const std::filesystem::path& folder, const std::fil
          status.st_uid == ::geteuid() && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
-result<grid_node::environment_text> read_variables(const std::filesystem::path& path) {
+result<environment_text> read_variables(const std::filesystem::path& path) {
   const auto file = open_regular_file(path);
   if (!file) return fail(file.error());
   const auto failure = [&](std::string_view reason) {
@@ -32,19 +32,19 @@ result<grid_node::environment_text> read_variables(const std::filesystem::path& 
   if (file->size > environment_file_bytes_max) return failure("it is larger than 512 KiB");
   std::string text(file->size, '\0');
   const auto size = ::read(file->fd.get(), text.data(), text.size());
-  if (size < 0) return failure(system_message(errno));
+  if (size < 0) return failure(os::system_message(errno));
   text.resize(static_cast<std::size_t>(size));
-  auto variables = grid_node::parse_environment_text(text);
+  auto variables = parse_environment_text(text);
   if (variables && !variables->warning.empty()) variables->warning.insert(0, path.string() + ": ");
   return variables ? std::move(variables) : failure(variables.error().message);
 }
 
 }  // namespace
 
-result<grid_node::environment_text> read_environment_file(const descriptor::server_plan& plan,
-                                                          const std::optional<account>& user,
-                                                          const std::filesystem::path& shared_folder) {
-  const auto name = descriptor::properties_of(plan)(descriptor::environment_file_property);
+result<environment_text> read_environment_file(const catalog::descriptor::server_plan& plan,
+                                               const std::optional<account>& user,
+                                               const std::filesystem::path& shared_folder) {
+  const auto name = catalog::descriptor::properties_of(plan)(catalog::descriptor::environment_file_property);
   if (name.empty()) return {};
   const auto path = std::filesystem::path{plan.working_directory} / name;
   std::optional<file_user_guard> guard;
@@ -58,4 +58,4 @@ result<grid_node::environment_text> read_environment_file(const descriptor::serv
   });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

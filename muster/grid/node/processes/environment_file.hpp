@@ -9,13 +9,13 @@
 #include "muster/grid/node/environment_text.hpp"
 #include "muster/grid/node/processes/account.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Returns `NAME=value` for each variable in the server's `Muster.EnvironmentFile`, if it has one. The file is normally
 /// read with the permissions of `user`. The node uses its own permissions if the file is directly in `shared_folder`
 /// and no other user may write there. An error names the file, but never quotes its content.
-[[nodiscard]] result<grid_node::environment_text> read_environment_file(const descriptor::server_plan& plan,
-                                                                        const std::optional<account>& user,
-                                                                        const std::filesystem::path& shared_folder);
+[[nodiscard]] result<environment_text> read_environment_file(const catalog::descriptor::server_plan& plan,
+                                                             const std::optional<account>& user,
+                                                             const std::filesystem::path& shared_folder);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -9,11 +9,11 @@
 #include "muster/base/utf8.hpp"
 #include "muster/grid/node/processes/regular_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
-using node_protocol::file_chunk;
-using node_protocol::file_position;
+using protocol::file_chunk;
+using protocol::file_position;
 
 constexpr std::uint64_t preceding_bytes_max = 256;
 constexpr std::uint64_t scan_block_bytes = 65536;
@@ -32,7 +32,7 @@ bool is_unfinished_character(std::string_view text) {
 /// The administrator receives each line as an Ice string, without its line break. So `bytes_max` must cover the text of
 /// each line, plus `line_overhead_bytes` for the string's length prefix.
 bool fit_text(std::string& text, std::size_t bytes_max) {
-  std::size_t used = node_protocol::line_overhead_bytes;
+  std::size_t used = protocol::line_overhead_bytes;
   std::size_t end = 0;
   while (end < text.size()) {
     const auto rest = std::string_view{text}.substr(end);
@@ -42,7 +42,7 @@ bool fit_text(std::string& text, std::size_t bytes_max) {
       text[end] = '?';
       length = 1;
     }
-    used += text[end] == '\n' ? node_protocol::line_overhead_bytes : length;
+    used += text[end] == '\n' ? protocol::line_overhead_bytes : length;
     if (used > bytes_max) break;
     end += length;
   }
@@ -67,7 +67,7 @@ class text_file {
     return file;
   }
 
-  [[nodiscard]] bytes identity() const { return file_identity(fd_.get()); }
+  [[nodiscard]] bytes identity() const { return os::file_identity(fd_.get()); }
   [[nodiscard]] bool is_empty() const noexcept { return size_ == 0; }
 
   /// Finds where the last `count` lines begin, and subtracts the number of lines found from `count`. A negative count
@@ -115,7 +115,7 @@ class text_file {
 
  private:
   [[nodiscard]] std::unexpected<error> errno_failure() const {
-    const auto reason = system_message(errno);
+    const auto reason = os::system_message(errno);
     return fail(errc::unavailable, "cannot read '{}': {}", path_, reason);
   }
 
@@ -135,7 +135,7 @@ class text_file {
   }
 
   std::string path_;
-  file_descriptor fd_;
+  os::file_descriptor fd_;
   std::uint64_t size_{0};
 };
 
@@ -160,7 +160,7 @@ result<file_position> find_start(const std::filesystem::path& path, const text_f
 
 }  // namespace
 
-result<file_chunk> read_chunk(const std::filesystem::path& path, const node_protocol::file_read& request,
+result<file_chunk> read_chunk(const std::filesystem::path& path, const protocol::file_read& request,
                               last_lines_in scope) {
   const auto file = text_file::open(path);
   if (!request.from) {
@@ -169,7 +169,7 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
     return file_chunk{.next = *std::move(start)};
   }
   const auto& from = *request.from;
-  const auto bytes_max = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
+  const auto bytes_max = std::clamp(request.bytes_max, protocol::chunk_bytes_min, protocol::chunk_bytes_max);
   if (file && file->identity() == from.file) {
     if (auto chunk = file->read_after(from, bytes_max); !has_lost_position(chunk)) return chunk;
     const auto copy = text_file::open(path.string() + ".1");
@@ -184,6 +184,12 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
     if (!rest || !file || file->is_empty()) return rest;
     rest->is_at_end = false;
     if (!rest->text.empty()) return rest;
+  } else if (const auto former = text_file::open(path.string() + ".1"); former && scope == last_lines_in::both_files) {
+    // Two rotations have overtaken the reader. Go on with the oldest lines that are left, on a new line.
+    auto rest = former->read_after({}, bytes_max);
+    if (rest) rest->is_at_end = false;
+    if (rest && !from.preceding.empty() && from.preceding.back() != '\n') rest->text.insert(0, 1, '\n');
+    return rest;
   }
   if (!file) return fail(file.error());
   return file->read_after({}, bytes_max);
@@ -196,4 +202,4 @@ result<file_chunk> read_last_lines(const std::filesystem::path& path, std::uint6
   return start ? file->read_from(*start, /*bytes_max=*/1000) : fail(start.error());
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -4,7 +4,7 @@
 
 #include "muster/grid/node/protocol/inspection.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Whether a request for the last N lines also reads the rotated file `<path>.1` when the current file has too few.
 enum class last_lines_in : bool { file, both_files };
@@ -18,13 +18,12 @@ enum class last_lines_in : bool { file, both_files };
 /// - No character is cut in two. Bytes that are not UTF-8 become `?`, because most Ice clients cannot decode them.
 ///
 /// Fails with `unavailable` if the file cannot be read or is not a regular file.
-[[nodiscard]] result<node_protocol::file_chunk> read_chunk(const std::filesystem::path& path,
-                                                           const node_protocol::file_read& request,
-                                                           last_lines_in scope = last_lines_in::file);
+[[nodiscard]] result<protocol::file_chunk> read_chunk(const std::filesystem::path& path,
+                                                      const protocol::file_read& request,
+                                                      last_lines_in scope = last_lines_in::file);
 
 /// Reads the last three lines, up to 1,000 bytes, that follow the offset `not_before`. If the file is now shorter than
 /// that, it was truncated, and the offset is ignored. Blocks and fails like `read_chunk`.
-[[nodiscard]] result<node_protocol::file_chunk> read_last_lines(const std::filesystem::path& path,
-                                                                std::uint64_t not_before);
+[[nodiscard]] result<protocol::file_chunk> read_last_lines(const std::filesystem::path& path, std::uint64_t not_before);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -8,7 +8,7 @@
 #include "muster/base/utf8.hpp"
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 class followed_file : public ::testing::Test {
@@ -39,7 +39,7 @@ class followed_file : public ::testing::Test {
   const tests::scratch_directory scratch_;
   const std::filesystem::path path_ = scratch_.path() / "app.log";
   const std::filesystem::path rotated_ = scratch_.path() / "app-20240101.log";
-  node_protocol::file_position position_;
+  protocol::file_position position_;
 };
 
 TEST_F(followed_file, is_read_from_the_requested_last_lines_however_long_they_are) {
@@ -70,9 +70,22 @@ TEST_F(followed_file, has_its_last_lines_also_just_after_a_rotation) {
   EXPECT_EQ(read_last(3), "3\n4");
 }
 
+TEST_F(followed_file, neither_skips_stored_lines_nor_joins_two_lines_after_two_rotations) {
+  append(path_, "1\nhal");
+  EXPECT_EQ(read_last(-1), "1\nhal");
+  for (const char* text : {"3\n", "4\n"}) {
+    append(scratch_.path() / "next", text);
+    std::filesystem::rename(path_, path_.string() + ".1");
+    std::filesystem::rename(scratch_.path() / "next", path_);
+  }
+  const auto chunk = read_chunk(path_, {.from = position_, .bytes_max = 4096}, last_lines_in::both_files).value();
+  position_ = chunk.next;
+  EXPECT_EQ(chunk.text + read_rest(), "\n3\n4\n");
+}
+
 TEST_F(followed_file, never_splits_a_character_between_chunks) {
   append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
-  for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {
+  for (auto size = protocol::chunk_bytes_min; size < 50; ++size) {
     seek(/*last_lines=*/-1);
     EXPECT_EQ(read_rest(size), "aä€😀\n\n😀😀?? z\n") << size;
   }
@@ -130,4 +143,4 @@ TEST_F(followed_file, fails_while_it_is_deleted_and_continues_with_the_new_file)
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

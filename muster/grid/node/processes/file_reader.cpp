@@ -10,10 +10,10 @@
 #include "muster/grid/node/processes/output_journal.hpp"
 #include "muster/grid/node/protocol/journal_format.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
-using node_protocol::file_kind;
+using protocol::file_kind;
 
 constexpr std::size_t waiting_reads_max = 1000;
 
@@ -26,15 +26,15 @@ std::string_view stream_property(file_kind kind) {
   return kind == file_kind::standard_output ? "Ice.StdOut" : "Ice.StdErr";
 }
 
-bool is_without_ice(const descriptor::server_plan& plan) {
-  return !descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+bool is_without_ice(const catalog::descriptor::server_plan& plan) {
+  return !catalog::descriptor::read_program_traits(catalog::descriptor::properties_of(plan)).uses_ice;
 }
 
 std::string without_times(std::string_view journal) {
   std::string out;
   while (!journal.empty()) {
-    if (node_protocol::read_journal_lead(journal)) journal.remove_prefix(node_protocol::journal_lead_bytes);
-    const auto end = std::min(journal.find('\n'), journal.find(node_protocol::journal_break));
+    if (protocol::read_journal_lead(journal)) journal.remove_prefix(protocol::journal_lead_bytes);
+    const auto end = std::min(journal.find('\n'), journal.find(protocol::journal_break));
     if (end != 0) out.append(journal.substr(0, end)) += '\n';
     journal.remove_prefix(end == journal.npos ? journal.size() : end + 1);
   }
@@ -43,21 +43,23 @@ std::string without_times(std::string_view journal) {
 
 /// As in IceGrid, the path of a log is relative to the node's working directory. The path of a standard stream is
 /// relative to the server's working directory, because the server opens that file itself.
-result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
-                                             const node_protocol::file_read& request) {
+result<std::filesystem::path> file_of_server(const catalog::descriptor::server_plan& plan,
+                                             const protocol::file_read& request) {
   if (request.kind == file_kind::log) {
     const auto requested = full_path(request.log).lexically_normal();
     for (const auto& log : plan.logs) {
       if (full_path(log).lexically_normal() == requested) return full_path(log);
     }
-    if (auto journal = journal_path_of(plan); request.log == node_protocol::journal_log && !journal.empty()) {
-      return journal;
+    if (auto journal = journal_path_of(plan); request.log == protocol::journal_log && !journal.empty()) {
+      {
+        return journal;
+      }
     }
     return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
                 plan.id, request.log);
   }
   const auto property = stream_property(request.kind);
-  const auto path = plan.communicators.empty() ? "" : grid_node::property_value(plan.communicators.front(), property);
+  const auto path = plan.communicators.empty() ? "" : property_value(plan.communicators.front(), property);
   if (path.empty()) {
     return fail(errc::unavailable,
                 "server '{}' does not write this output to a file; set its {}, or IceGrid.Node.Output", plan.id,
@@ -67,8 +69,8 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
 }
 
 template <typename Read>
-result<node_protocol::file_chunk> read_as(const result<std::optional<account>>& user, const std::filesystem::path& path,
-                                          const Read& read) {
+result<protocol::file_chunk> read_as(const result<std::optional<account>>& user, const std::filesystem::path& path,
+                                     const Read& read) {
   if (!user) return fail(user.error());
   if (!*user) return read(path);  // the server runs under the node's account
   const file_user_guard guard{**user};
@@ -83,8 +85,8 @@ result<node_protocol::file_chunk> read_as(const result<std::optional<account>>& 
 
 }  // namespace
 
-void file_reader::read_own_file(const streams& own_streams, const node_protocol::file_read& request,
-                                const node_protocol::inspection_done& done) {
+void file_reader::read_own_file(const streams& own_streams, const protocol::file_read& request,
+                                const protocol::inspection_done& done) {
   if (request.kind == file_kind::log) {
     return done(fail(errc::permission_denied,
                      "only servers have log files; for a node or a replica, read stdout or stderr instead"));
@@ -99,29 +101,32 @@ void file_reader::read_own_file(const streams& own_streams, const node_protocol:
   post(path, std::move(read), done);
 }
 
-void file_reader::read_server_file(const descriptor::server_plan& plan, const server_accounts& accounts,
-                                   const node_protocol::file_read& request,
-                                   const node_protocol::inspection_done& done) {
+void file_reader::read_server_file(const catalog::descriptor::server_plan& plan, const server_accounts& accounts,
+                                   const protocol::file_read& request, const protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
   if (!file) return done(fail(file.error()));
   // Search the rotated file for the last lines only for a non-Ice program's output, because IceGrid's clients expect a
   // single file.
-  const bool is_own_output = request.kind != file_kind::log || request.log == node_protocol::journal_log;
+  const bool is_own_output = request.kind != file_kind::log || request.log == protocol::journal_log;
   const auto scope = is_own_output && is_without_ice(plan) ? last_lines_in::both_files : last_lines_in::file;
   const auto read = [request, scope](const std::filesystem::path& path) { return read_chunk(path, request, scope); };
-  post(*file, [=] { return read_as(accounts.of(plan), *file, read); }, done);
+  const auto watch_and_read = [=, this] {
+    if (watcher_) watcher_->watch(plan.id, *file, request);
+    return read_as(accounts.of(plan), *file, read);
+  };
+  post(*file, watch_and_read, done);
 }
 
-void file_reader::read_left_file(const descriptor::server_plan& plan, const server_accounts& accounts,
-                                 const node_protocol::file_read& request, const node_protocol::inspection_done& done) {
+void file_reader::read_left_file(const catalog::descriptor::server_plan& plan, const server_accounts& accounts,
+                                 const protocol::file_read& request, const protocol::inspection_done& done) {
   const auto file = check_file_name(plan.id).and_then([&] { return file_of_server(plan, request); });
   if (!file) return done(fail(file.error()));
   const auto read = [request](const auto& path) { return read_chunk(path, request, last_lines_in::both_files); };
   post(*file, [=] { return read_as(accounts.of_file(*file), *file, read); }, done);
 }
 
-void file_reader::read_error_output(const descriptor::server_plan& plan, const server_accounts& accounts,
-                                    std::uint64_t not_before, const node_protocol::inspection_done& done) {
+void file_reader::read_error_output(const catalog::descriptor::server_plan& plan, const server_accounts& accounts,
+                                    std::uint64_t not_before, const protocol::inspection_done& done) {
   const auto file = file_of_server(plan, {.kind = file_kind::standard_error});
   if (!file) return done(fail(file.error()));
   const auto read = [not_before, journal = journal_path_of(plan)](const std::filesystem::path& path) {
@@ -133,8 +138,12 @@ void file_reader::read_error_output(const descriptor::server_plan& plan, const s
   post(*file, [=] { return read_as(accounts.of(plan), *file, read); }, done);
 }
 
-void file_reader::post(const std::filesystem::path& path, chunk_source read,
-                       const node_protocol::inspection_done& done) {
+void file_reader::stop() {
+  jobs_.stop();
+  watcher_.reset();
+}
+
+void file_reader::post(const std::filesystem::path& path, chunk_source read, const protocol::inspection_done& done) {
   // The limit applies to each file, so that a file that hangs does not use up the reads of the others.
   if (jobs_.length_of(path) >= waiting_reads_max) {
     return done(fail(errc::limit_exceeded,
@@ -145,8 +154,8 @@ void file_reader::post(const std::filesystem::path& path, chunk_source read,
   // hanging file system cannot block all threads.
   jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [read = std::move(read), done] {
     auto chunk = read();
-    chunk ? done(node_protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));
+    chunk ? done(protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));
   });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -4,7 +4,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 bool set_file_user(uid_t user, gid_t group, const std::vector<gid_t>& groups) {
@@ -29,4 +29,4 @@ file_user_guard::file_user_guard(const account& user) : own_groups_(static_cast<
 
 file_user_guard::~file_user_guard() { set_file_user(::geteuid(), ::getegid(), own_groups_); }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -5,7 +5,7 @@
 #include "muster/grid/node/processes/account.hpp"
 #include "muster/grid/node/processes/core_dump_guard.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// While this object exists, the calling thread opens files with the rights of another account. The process must run as
 /// root.
@@ -25,4 +25,4 @@ class file_user_guard {
   bool is_active_{false};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -4,16 +4,16 @@
 #include <chrono>
 #include <utility>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 result<void> job_queues::start() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   threads_min_ = 1;
   return add_thread();
 }
 
 void job_queues::post(const std::string& queue, std::string lane, task work) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (is_stopping_) return;
   const auto [it, was_empty] = queues_.try_emplace(queue);
   it->second.push_back({std::move(lane), std::move(work)});
@@ -21,13 +21,13 @@ void job_queues::post(const std::string& queue, std::string lane, task work) {
 }
 
 std::size_t job_queues::length_of(const std::string& queue) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return queues_.contains(queue) ? queues_.at(queue).size() : 0;
 }
 
 void job_queues::stop() {
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     is_stopping_ = true;
   }
   wake_up_.notify_all();
@@ -35,7 +35,7 @@ void job_queues::stop() {
 }
 
 result<void> job_queues::add_thread() {
-  return threads_.start([this] { run_jobs(); }).transform([this] { ++thread_count_; });
+  return threads_.start([this] { run_jobs(); }).transform([this] MUSTER_REQUIRES(mutex_) { ++thread_count_; });
 }
 
 void job_queues::enter_lane(queue_map::iterator queue) {
@@ -51,7 +51,7 @@ void job_queues::enter_lane(queue_map::iterator queue) {
 }
 
 void job_queues::widen_while_stalled(const std::string& name) {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   lane_state& lane = lanes_.at(name);
   while (!lane.waiting.empty()) {
     if (lane.progress.wait_for(lock, std::chrono::seconds{1}) == std::cv_status::no_timeout) continue;
@@ -86,15 +86,15 @@ void job_queues::finish_first_job(queue_map::iterator queue) {
   }
 }
 
-bool job_queues::wait_for_job(std::unique_lock<std::mutex>& lock) {
+bool job_queues::wait_for_job(mutex_lock& lock) {
   constexpr std::chrono::milliseconds idle_max{500};
-  const auto is_needed = [&] { return !runnable_.empty() || is_stopping_; };
+  const auto is_needed = [&] MUSTER_REQUIRES(mutex_) { return !runnable_.empty() || is_stopping_; };
   if (!wake_up_.wait_for(lock, idle_max, is_needed) && thread_count_ == threads_min_) wake_up_.wait(lock, is_needed);
   return !runnable_.empty();
 }
 
 void job_queues::run_jobs() {
-  std::unique_lock lock{mutex_};
+  mutex_lock lock{mutex_};
   while (wait_for_job(lock)) {
     const auto queue = runnable_.front();
     runnable_.pop_front();
@@ -110,4 +110,4 @@ void job_queues::run_jobs() {
   --thread_count_;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

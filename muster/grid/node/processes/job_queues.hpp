@@ -5,14 +5,14 @@
 #include <deque>
 #include <list>
 #include <map>
-#include <mutex>
 #include <string>
 
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/task.hpp"
 #include "muster/os/thread_group.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Runs jobs that may block. Jobs of one *queue* run one at a time, in the order of posting. Each job also names a
 /// *lane*: the resource that the job may wait for, such as a directory. At most `lane_width` jobs of one lane run at a
@@ -55,24 +55,23 @@ class job_queues {
 
   void run_jobs();
   void widen_while_stalled(const std::string& name);
-  // The caller of the following functions must hold the mutex.
-  result<void> add_thread();
-  void enter_lane(queue_map::iterator queue);
-  void make_runnable(queue_map::iterator queue);
-  void finish_first_job(queue_map::iterator queue);
+  result<void> add_thread() MUSTER_REQUIRES(mutex_);
+  void enter_lane(queue_map::iterator queue) MUSTER_REQUIRES(mutex_);
+  void make_runnable(queue_map::iterator queue) MUSTER_REQUIRES(mutex_);
+  void finish_first_job(queue_map::iterator queue) MUSTER_REQUIRES(mutex_);
   /// Waits for a runnable job. Returns false if the calling thread should exit.
-  bool wait_for_job(std::unique_lock<std::mutex>& lock);
+  bool wait_for_job(mutex_lock& lock) MUSTER_REQUIRES(mutex_);
 
-  std::mutex mutex_;
+  checked_mutex mutex_;
   std::condition_variable wake_up_;
-  queue_map queues_;
-  std::map<std::string, lane_state> lanes_;
-  std::deque<queue_map::iterator> runnable_;
-  std::size_t thread_count_{0};
-  std::size_t threads_min_{0};
-  std::size_t busy_thread_count_{0};
-  bool is_stopping_{false};
-  thread_group threads_{"server-jobs"};
+  queue_map queues_ MUSTER_GUARDED_BY(mutex_);
+  std::map<std::string, lane_state> lanes_ MUSTER_GUARDED_BY(mutex_);
+  std::deque<queue_map::iterator> runnable_ MUSTER_GUARDED_BY(mutex_);
+  std::size_t thread_count_ MUSTER_GUARDED_BY(mutex_){0};
+  std::size_t threads_min_ MUSTER_GUARDED_BY(mutex_){0};
+  std::size_t busy_thread_count_ MUSTER_GUARDED_BY(mutex_){0};
+  bool is_stopping_ MUSTER_GUARDED_BY(mutex_){false};
+  os::thread_group threads_{"server-jobs"};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

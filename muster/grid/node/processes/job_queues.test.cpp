@@ -9,7 +9,7 @@
 
 #include "tests/support/eventually.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 TEST(job_queues, run_the_jobs_of_a_queue_in_order_even_if_they_name_different_lanes) {
@@ -58,4 +58,4 @@ TEST(job_queues, do_not_let_hanging_jobs_block_the_other_queues_of_their_lane) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

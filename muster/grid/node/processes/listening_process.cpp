@@ -20,9 +20,9 @@
 #include "muster/grid/node/processes/file_user_guard.hpp"
 #include "muster/grid/node/processes/proc_text.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
-#include "muster/grid/node/processes/process_mark.hpp"
+#include "muster/grid/node/processes/process_tag.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 std::vector<listed_socket> listeners_on(const std::set<std::uint16_t>& ports) {
@@ -123,7 +123,7 @@ std::optional<inet_diag_msg> diagnose(const local_connection& connection) {
   std::memcpy(&id.idiag_dst, connection.called_address.data(), sizeof id.idiag_dst);
   std::ranges::fill(id.idiag_cookie, INET_DIAG_NOCOOKIE);
   netlink_message<inet_diag_msg> answer;
-  const file_descriptor kernel{::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG)};
+  const os::file_descriptor kernel{::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG)};
   const bool has_answer =
       ::send(kernel.get(), &request, sizeof request, 0) > 0 && ::recv(kernel.get(), &answer, sizeof answer, 0) > 0;
   return has_answer && answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? std::optional{answer.body} : std::nullopt;
@@ -137,16 +137,16 @@ bool may_have(pid_t pid, const listed_socket& socket) {
 }
 
 std::vector<pid_t> relatives_of(pid_t server) {
-  const auto mark = mark_of(server);
+  const auto tag = tag_of(server);
   const auto user = user_of(server);
   std::set<pid_t> found{server};
   const auto processes = list_processes();
   for (std::size_t known = 0; std::exchange(known, found.size()) != found.size();) {
     for (const auto& one : processes) {
-      // Do not trust the inherited server mark (process_mark.hpp) of a root process: any user can set a mark, and then
+      // Do not trust the inherited server tag (process_tag.hpp) of a root process: any user can set a tag, and then
       // run a setuid program.
-      const bool is_marked = mark != 0 && one.mark == mark && user.value_or(0) != 0 && user_of(one.pid) == user;
-      if (is_marked || found.contains(one.parent)) found.insert(one.pid);
+      const bool is_tagged = tag != 0 && one.tag == tag && user.value_or(0) != 0 && user_of(one.pid) == user;
+      if (is_tagged || found.contains(one.parent)) found.insert(one.pid);
     }
   }
   return {found.begin(), found.end()};
@@ -190,4 +190,4 @@ std::optional<pid_t> find_listening_process(std::span<const pid_t> candidates, c
   return std::nullopt;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

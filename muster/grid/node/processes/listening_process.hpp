@@ -8,7 +8,7 @@
 #include <set>
 #include <span>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Finds the process that listens on one of these TCP ports. If several `candidates` share the socket, returns the
 /// first. Skips candidates whose open files this process may not read.
@@ -33,8 +33,8 @@ struct local_connection {
 [[nodiscard]] std::optional<uid_t> owner_of(const local_connection& connection);
 
 /// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same server
-/// mark (an inherited tag; see process_mark.hpp) and the same user. The mark alone is not enough, because any user can
+/// tag (which is inherited; see process_tag.hpp) and the same user. The tag alone is not enough, because any user can
 /// set it. If a process's open files cannot be read, all sockets of its user count as its own.
 [[nodiscard]] bool belongs_to_server(const local_connection& connection, pid_t server);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

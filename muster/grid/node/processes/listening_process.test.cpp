@@ -11,7 +11,7 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// A connection on loopback. The parameter is its address, in the form that its sockets use.
@@ -28,12 +28,12 @@ class owner_of_a_socket : public ::testing::TestWithParam<std::string_view> {
     version_4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     auto* address = is_version_6 ? reinterpret_cast<sockaddr*>(&version_6) : reinterpret_cast<sockaddr*>(&version_4);
     socklen_t size = is_version_6 ? sizeof version_6 : sizeof version_4;
-    const auto port_of = [&](const file_descriptor& socket) {
+    const auto port_of = [&](const os::file_descriptor& socket) {
       EXPECT_EQ(::getsockname(socket.get(), address, &size), 0);
       return ntohs(is_version_6 ? version_6.sin6_port : version_4.sin_port);
     };
-    listener_ = file_descriptor{::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    client_ = file_descriptor{::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    listener_ = os::file_descriptor{::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    client_ = os::file_descriptor{::socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
     ASSERT_EQ(::bind(listener_.get(), address, size), 0);
     ASSERT_EQ(::listen(listener_.get(), 1), 0);
     const auto called_port = port_of(listener_);
@@ -42,8 +42,8 @@ class owner_of_a_socket : public ::testing::TestWithParam<std::string_view> {
     from_server_ = {octets, called_port, from_client_.port, octets};
   }
 
-  file_descriptor listener_;
-  file_descriptor client_;
+  os::file_descriptor listener_;
+  os::file_descriptor client_;
   local_connection from_client_;
   local_connection from_server_;
 };
@@ -51,7 +51,7 @@ class owner_of_a_socket : public ::testing::TestWithParam<std::string_view> {
 TEST_P(owner_of_a_socket, is_known_on_both_sides_once_the_connection_is_accepted) {
   EXPECT_EQ(owner_of(from_client_), ::geteuid());
   EXPECT_EQ(owner_of(from_server_), std::nullopt);
-  const file_descriptor accepted{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
+  const os::file_descriptor accepted{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
   EXPECT_EQ(owner_of(from_server_), ::geteuid());
 }
 
@@ -70,4 +70,4 @@ TEST_P(owner_of_a_socket, is_not_that_of_a_listener_or_of_a_connection_to_anothe
 INSTANTIATE_TEST_SUITE_P(loopback, owner_of_a_socket, ::testing::Values("127.0.0.1", "::1", "::ffff:127.0.0.1"));
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -9,7 +9,7 @@
 
 #include "muster/base/format.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 std::int32_t count_processor_sockets() {
@@ -23,8 +23,8 @@ std::int32_t count_processor_sockets() {
 
 }  // namespace
 
-descriptor::node_facts machine_facts(std::string node_name, const std::filesystem::path& data_directory,
-                                     std::int32_t processor_sockets) {
+catalog::descriptor::node_facts machine_facts(std::string node_name, const std::filesystem::path& data_directory,
+                                              std::int32_t processor_sockets) {
   utsname names{};
   ::uname(&names);
   return {
@@ -40,11 +40,11 @@ descriptor::node_facts machine_facts(std::string node_name, const std::filesyste
   };
 }
 
-node_protocol::load_averages machine_load() {
+protocol::load_averages machine_load() {
   struct sysinfo info{};
   ::sysinfo(&info);
   const auto average = [&](int period) { return static_cast<float>(info.loads[period]) / (1U << SI_LOAD_SHIFT); };
   return {average(0), average(1), average(2)};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

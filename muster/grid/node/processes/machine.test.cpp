@@ -7,7 +7,7 @@
 
 #include "tests/support/eventually.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 TEST(machine, counts_its_processor_sockets_unless_they_are_configured) {
@@ -26,4 +26,4 @@ TEST(machine, has_the_load_that_the_c_library_reports) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -14,11 +14,11 @@
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
-result<file_descriptor> lock_for_node(const directory& state_dir) {
-  file_descriptor lock = state_dir.open_file("lock", O_WRONLY | O_CREAT);
+result<os::file_descriptor> lock_for_node(const directory& state_dir) {
+  os::file_descriptor lock = state_dir.open_file("lock", O_WRONLY | O_CREAT);
   if (!lock) return state_dir.failure("open", "lock");
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return state_dir.failure("lock", "lock");
@@ -83,9 +83,9 @@ result<directory> open_within_reach(const directory& servers, const directory& s
 /// because the next regular write may be years away. If the rewrite fails, the next start tries again.
 template <typename Decode>
 result<bytes> read_and_seal(const std::filesystem::path& file, Decode decode) {
-  auto found = read_file(file, state_file_bytes_max);
+  auto found = os::read_file(file, state_file_bytes_max);
   if (found && envelope::open(*found).value_or(envelope::opened{}).is_bare) {
-    if (const auto record = decode(*found)) (void)save_file(file, envelope::seal(record->database, *found));
+    if (const auto record = decode(*found)) (void)os::save_file(file, envelope::seal(record->database, *found));
   }
   return found;
 }
@@ -135,7 +135,7 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
 }
 
 result<void> node_directory::check_writing() const {
-  const file_descriptor file{::openat(servers.fd(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  const os::file_descriptor file{::openat(servers.fd(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   if (file && ::write(file.get(), "\n", 1) == 1 && ::fdatasync(file.get()) == 0) return {};
   if (errno == EOPNOTSUPP) return {};  // skip the test if the file system does not support O_TMPFILE
   return servers.failure("write in", "");
@@ -144,28 +144,28 @@ result<void> node_directory::check_writing() const {
 result<void> node_directory::store_drained(bool is_drained) const { return store_marker(state, "drained", is_drained); }
 
 result<void> node_directory::store_grid(const bytes& content) const {
-  return save_file(state.path_of("grid"), content);
+  return os::save_file(state.path_of("grid"), content);
 }
 
 result<bytes> node_directory::read_grid() const {
-  return read_and_seal(state.path_of("grid"), node_protocol::decode_known_grid);
+  return read_and_seal(state.path_of("grid"), protocol::decode_known_grid);
 }
 
 result<void> node_directory::store_plans(const bytes& content) const {
-  auto saved = save_file(state.path_of("plans"), content);
+  auto saved = os::save_file(state.path_of("plans"), content);
   if (!saved) ::unlinkat(state.fd(), "plans", 0);
   return saved;
 }
 
 result<bytes> node_directory::read_plans() const {
-  return read_and_seal(state.path_of("plans"), node_protocol::decode_stored_plans);
+  return read_and_seal(state.path_of("plans"), protocol::decode_stored_plans);
 }
 
 result<void> node_directory::forget_grid() const {
   for (const char* name : {"plans", "services/grid", "grid"}) {
     if (::unlinkat(state.fd(), name, 0) != 0 && errno != ENOENT) return state.failure("delete", name);
   }
-  return sync_directory(state.path());
+  return os::sync_directory(state.path());
 }
 
 void node_directory::store_adoption(const std::string& server, const bytes& content) const {
@@ -174,14 +174,14 @@ void node_directory::store_adoption(const std::string& server, const bytes& cont
   byte_writer out;
   out.blob(content);
   const auto record = std::move(out).take();
-  const auto file = content.empty() ? file_descriptor{} : adoption.open_file(server, O_WRONLY | O_CREAT);
+  const auto file = content.empty() ? os::file_descriptor{} : adoption.open_file(server, O_WRONLY | O_CREAT);
   if (!file || ::write(file.get(), record.data(), record.size()) != std::ssize(record)) {
     ::unlinkat(adoption.fd(), server.c_str(), 0);
   }
 }
 
 result<bytes> node_directory::read_adoption(const std::string& server) const {
-  const auto record = read_file(adoption.path_of(server), state_file_bytes_max);
+  const auto record = os::read_file(adoption.path_of(server), state_file_bytes_max);
   if (!record) return record.error().code == errc::io_error ? record : bytes{};
   const auto content = byte_reader{*record}.blob();
   return bytes{content.begin(), content.end()};
@@ -189,16 +189,16 @@ result<bytes> node_directory::read_adoption(const std::string& server) const {
 
 result<void> node_directory::store_marker(const directory& parent, const std::string& name, bool is_wanted) const {
   if (!is_wanted) {
-    if (::unlinkat(parent.fd(), name.c_str(), 0) == 0) return sync_directory(parent.path());
+    if (::unlinkat(parent.fd(), name.c_str(), 0) == 0) return os::sync_directory(parent.path());
     return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
   }
-  const file_descriptor marker = parent.open_file(name, O_WRONLY | O_CREAT);
+  const os::file_descriptor marker = parent.open_file(name, O_WRONLY | O_CREAT);
   if (!marker || ::fsync(marker.get()) != 0) return parent.failure("write", name);
   // The directories above the file may be new, so sync them too.
   for (const char* ancestor : {"muster/disabled", "muster", "."}) {
-    if (auto synced = sync_directory(path / ancestor); !synced) return synced;
+    if (auto synced = os::sync_directory(path / ancestor); !synced) return synced;
   }
   return {};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -7,7 +7,7 @@
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// A node daemon's data directory (IceGrid.Node.Data), open and locked. The daemon keeps its own state in the
 /// subdirectory `muster/`, where servers that run under other accounts cannot change it.
@@ -17,13 +17,13 @@ struct node_directory {
   static constexpr const char* reserved_id = ".muster";
 
   std::filesystem::path path;  ///< the absolute path of the data directory
-  file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid
+  os::file_descriptor lock;    ///< `muster/lock`, held with flock(2); it contains the holder's pid
   directory servers;           ///< `servers/`: a subdirectory for each server
   directory disabled;          ///< `muster/disabled/`: an empty file for each disabled server
   directory processes;         ///< `muster/processes/`: a record for each running server
   directory trash;             ///< `muster/trash/`: files that are being deleted
   directory removed;           ///< `muster/removed/`: data of removed servers, until it expires (removed_data.hpp)
-  directory adoption;          ///< `muster/adoption/`: a `grid_node::adoption_record` for each running server
+  directory adoption;          ///< `muster/adoption/`: a `grid::node::adoption_record` for each running server
   directory starts;            ///< `muster/starts/`: the ports and the output offset of each server's last start
   directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained
   bool was_drained;            ///< whether the node was drained when `open` was called
@@ -57,4 +57,4 @@ struct node_directory {
   [[nodiscard]] result<void> store_marker(const directory& parent, const std::string& name, bool is_wanted) const;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

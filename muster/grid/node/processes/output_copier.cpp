@@ -24,7 +24,7 @@
 #include "muster/grid/node/processes/spawn.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 constexpr int copier_timeout_ms = 3000;
@@ -87,16 +87,17 @@ bool ask_copier(int socket, const std::optional<stream_fds>& stream, const journ
 
 /// Creates a pipe that the copier drains into `file`, and returns its write end. Returns an invalid descriptor on
 /// failure.
-file_descriptor hand_over_pipe(int socket, const file_descriptor& file, const journal_request& journal) {
+os::file_descriptor hand_over_pipe(int socket, const os::file_descriptor& file, const journal_request& journal) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
-  const file_descriptor read_end{ends[0]};
-  file_descriptor write_end{ends[1]};
+  const os::file_descriptor read_end{ends[0]};
+  os::file_descriptor write_end{ends[1]};
   ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
   // Let any user open the pipe, because the program opens /dev/stderr as its own user. This is safe: only a process
   // that may ptrace the program can reach the pipe.
   ::fchmod(write_end.get(), DEFFILEMODE);
-  return ask_copier(socket, stream_fds{read_end.get(), file.get()}, journal) ? std::move(write_end) : file_descriptor{};
+  return ask_copier(socket, stream_fds{read_end.get(), file.get()}, journal) ? std::move(write_end)
+                                                                             : os::file_descriptor{};
 }
 
 class copier_loop {
@@ -118,7 +119,7 @@ class copier_loop {
 
  private:
   struct target {
-    file_descriptor file;
+    os::file_descriptor file;
     std::shared_ptr<output_journal> journal;  ///< the combined log of stdout and stderr; may be null
     std::string_view stream;
     std::filesystem::path path;  ///< the path of `file`
@@ -136,8 +137,8 @@ class copier_loop {
   };
 
   void reopen_if_due() {
-    if (now() < reopen_at_) return;
-    reopen_at_ = now() + reopen_interval;
+    if (os::now() < reopen_at_) return;
+    reopen_at_ = os::now() + reopen_interval;
     for (auto& one : targets_) one.reopen_if_gone();
   }
 
@@ -149,9 +150,9 @@ class copier_loop {
     const byte_view content{buffer_->data(), static_cast<std::size_t>(size)};
     targets_[index].reopen_if_gone();
     const auto& [file, journal, stream, path] = targets_[index];
-    std::ignore = write_all(file.get(), content, "output");
+    std::ignore = os::write_all(file.get(), content, "output");
     if (journal) {
-      journal->append(stream, {reinterpret_cast<const char*>(content.data()), content.size()}, wall_clock_ms());
+      journal->append(stream, {reinterpret_cast<const char*>(content.data()), content.size()}, os::wall_clock_ms());
     }
     return true;
   }
@@ -184,7 +185,7 @@ class copier_loop {
       std::memcpy(stream.data(), CMSG_DATA(header), sizeof stream);
       watched_.push_back({stream[0], POLLIN, 0});
       std::error_code ignored;
-      targets_.push_back({file_descriptor{stream[1]}, journal_for(request.journal, stream[1]),
+      targets_.push_back({os::file_descriptor{stream[1]}, journal_for(request.journal, stream[1]),
                           request.journal.is_error_output ? "stderr" : "stdout",
                           std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", stream[1]), ignored)});
     }
@@ -201,10 +202,10 @@ class copier_loop {
 
 }  // namespace
 
-file_descriptor output_copier::pipe_to(file_descriptor file, const journal_request& journal) {
+os::file_descriptor output_copier::pipe_to(os::file_descriptor file, const journal_request& journal) {
   if (!file || program_.empty()) return file;
-  const std::lock_guard lock{mutex_};
-  auto pipe = socket_ ? hand_over_pipe(socket_.get(), file, journal) : file_descriptor{};
+  const mutex_guard lock{mutex_};
+  auto pipe = socket_ ? hand_over_pipe(socket_.get(), file, journal) : os::file_descriptor{};
   // If no copier process runs or answers, start one. Use a new pipe, because the old copier may still read the first.
   if (!pipe && start()) pipe = hand_over_pipe(socket_.get(), file, journal);
   if (pipe) return pipe;
@@ -216,20 +217,20 @@ file_descriptor output_copier::pipe_to(file_descriptor file, const journal_reque
 }
 
 void output_copier::flush() {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   if (socket_ && !ask_copier(socket_.get(), std::nullopt)) socket_ = {};
 }
 
 bool output_copier::start() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return false;
-  socket_ = file_descriptor{ends[0]};
+  socket_ = os::file_descriptor{ends[0]};
   spawn_request request{.paths = {program_},
                         .arguments = {std::string{output_copier_name}},
                         .variables = environment::inherited().without_secrets().entries(),
                         .working_directory = "/",
-                        .standard_output = file_descriptor{ends[1]},
-                        .standard_error = file_descriptor{::open("/dev/null", O_WRONLY | O_CLOEXEC)}};
+                        .standard_output = os::file_descriptor{ends[1]},
+                        .standard_error = os::file_descriptor{::open("/dev/null", O_WRONLY | O_CLOEXEC)}};
   ::getrlimit(RLIMIT_NOFILE, &request.open_files);
   return spawn(request).has_value();
 }
@@ -243,4 +244,4 @@ int copy_output() {
   return 0;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

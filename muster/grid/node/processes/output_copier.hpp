@@ -1,14 +1,14 @@
 #pragma once
 
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "muster/base/mutex.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// A node starts its own executable with this name as argv[0], and that process runs `copy_output`.
 inline constexpr std::string_view output_copier_name = "output-copier";
@@ -32,19 +32,19 @@ class output_copier {
 
   /// Returns the writing end of a pipe whose content goes to `file`, and to the combined log that `journal` names.
   /// Returns `file` itself if the helper process cannot be started.
-  [[nodiscard]] file_descriptor pipe_to(file_descriptor file, const journal_request& journal);
+  [[nodiscard]] os::file_descriptor pipe_to(os::file_descriptor file, const journal_request& journal);
   /// Waits until everything that was written to the pipes before this call has reached the files.
   void flush();
 
  private:
-  [[nodiscard]] bool start();
+  [[nodiscard]] bool start() MUSTER_REQUIRES(mutex_);
 
   const std::string program_;
-  std::mutex mutex_;
-  file_descriptor socket_;  ///< connected to the copier's process, if one runs; guarded by `mutex_`
+  checked_mutex mutex_;
+  os::file_descriptor socket_ MUSTER_GUARDED_BY(mutex_);  ///< connected to the copier's process, if one runs
 };
 
 /// The main function of the copier's process. Its standard output is the socket to the node.
 [[nodiscard]] int copy_output();
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

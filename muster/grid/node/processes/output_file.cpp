@@ -5,18 +5,18 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
-bool is_at(const std::filesystem::path& path, const file_descriptor& file) {
+bool is_at(const std::filesystem::path& path, const os::file_descriptor& file) {
   struct stat named{};
   struct stat opened{};
   return ::lstat(path.c_str(), &named) == 0 && ::fstat(file.get(), &opened) == 0 && named.st_dev == opened.st_dev &&
          named.st_ino == opened.st_ino;
 }
 
-file_descriptor open_output_file(const std::filesystem::path& path, const struct stat& model) {
+os::file_descriptor open_output_file(const std::filesystem::path& path, const struct stat& model) {
   const auto folder = directory::open_or_make(path.parent_path());
-  auto file = folder ? folder->open_file(path.filename(), O_RDWR | O_CREAT | O_APPEND) : file_descriptor{};
+  auto file = folder ? folder->open_file(path.filename(), O_RDWR | O_CREAT | O_APPEND) : os::file_descriptor{};
   struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) return {};
   ::fchmod(file.get(), model.st_mode & ACCESSPERMS);
@@ -24,4 +24,4 @@ file_descriptor open_output_file(const std::filesystem::path& path, const struct
   return file;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

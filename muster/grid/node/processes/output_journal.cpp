@@ -14,7 +14,7 @@
 #include "muster/grid/node/processes/output_file.hpp"
 #include "muster/grid/node/protocol/journal_format.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// Limits the size of one write, so that a burst of short lines cannot grow the file far beyond its limit. The file is
@@ -68,7 +68,9 @@ void output_journal::rotate() {
 
 void output_journal::write(std::string_view text) {
   // Close the file after a failed write. The next `open` then checks whether the last line is complete.
-  if (!write_all(file_.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "output")) file_ = {};
+  if (!os::write_all(file_.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "output")) {
+    file_ = {};
+  }
 }
 
 void output_journal::append(std::string_view stream, std::string_view text, std::int64_t time_ms) {
@@ -81,7 +83,7 @@ void output_journal::append(std::string_view stream, std::string_view text, std:
     if (!file_) open();
     if (!file_) return;
     std::string out;
-    if (open_line_of_ && open_line_of_ != stream) out += open_line_of_->empty() ? '\n' : node_protocol::journal_break;
+    if (open_line_of_ && open_line_of_ != stream) out += open_line_of_->empty() ? '\n' : protocol::journal_break;
     for (bool has_lead = open_line_of_ == stream; !rest.empty() && out.size() < journal_write_bytes; has_lead = false) {
       const auto line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
       if (!has_lead) out.append(lead) += state.is_within_line ? '+' : ' ';
@@ -94,11 +96,12 @@ void output_journal::append(std::string_view stream, std::string_view text, std:
   }
 }
 
-std::filesystem::path journal_path_of(const descriptor::server_plan& plan) {
-  const auto value_of = descriptor::properties_of(plan);
+std::filesystem::path journal_path_of(const catalog::descriptor::server_plan& plan) {
+  const auto value_of = catalog::descriptor::properties_of(plan);
   std::filesystem::path out{value_of("Ice.StdOut")};
-  const bool has_one = !descriptor::read_program_traits(value_of).uses_ice && out.filename() == plan.id + ".out";
+  const bool has_one =
+      !catalog::descriptor::read_program_traits(value_of).uses_ice && out.filename() == plan.id + ".out";
   return has_one ? out.replace_extension(".lines") : std::filesystem::path{};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Writes the file `<server>.lines`, which holds a program's stdout and stderr lines in the order in which they were
 /// read; see journal_format.hpp.
@@ -42,7 +42,7 @@ class output_journal {
   const std::filesystem::path path_;
   const std::uint64_t bytes_max_;
   const struct stat model_;
-  file_descriptor file_;
+  os::file_descriptor file_;
   std::map<std::string, stream_state> streams_;
   /// Set if the file's last line is unfinished: the name of the stream that wrote it. The name is empty if an earlier
   /// process wrote that line.
@@ -51,6 +51,6 @@ class output_journal {
 
 /// Returns the path of the server's combined log of stdout and stderr, which is next to its file `<server>.out`. Empty
 /// if the plan names no such file, or if the server uses Ice.
-[[nodiscard]] std::filesystem::path journal_path_of(const descriptor::server_plan& plan);
+[[nodiscard]] std::filesystem::path journal_path_of(const catalog::descriptor::server_plan& plan);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -8,7 +8,7 @@
 
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 class journal_file : public ::testing::Test {
@@ -57,4 +57,4 @@ TEST_F(journal_file, a_link_is_not_followed) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -9,11 +9,12 @@
 #include <chrono>
 #include <utility>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 constexpr duration look_interval = std::chrono::seconds{1};
 constexpr duration busy_look_interval = std::chrono::milliseconds{100};
+constexpr int idle_servers_per_look = 16;
 
 /// Copies from `offset` to the end of `source`, but at most `bytes_left`. Sets `errno` if it fails.
 bool copy_until_end(int source, off_t offset, int target, std::uint64_t bytes_left) {
@@ -38,9 +39,10 @@ output_limiter::output_limiter(std::string output_directory, const directory& se
 
 void output_limiter::follow(const std::string& server) {
   strand_.post([this, server] {
+    is_running_[server] = true;
     const auto logs = directory::open_or_make(output_directory_);
     for (const auto& name : {server + ".out", server + ".err"}) {
-      auto file = logs ? logs->open_file(name, O_RDWR) : file_descriptor{};
+      auto file = logs ? logs->open_file(name, O_RDWR) : os::file_descriptor{};
       struct stat status{};
       if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) continue;
       held_[name] = {std::move(file)};
@@ -50,6 +52,7 @@ void output_limiter::follow(const std::string& server) {
 
 void output_limiter::forget(const std::string& server) {
   strand_.post([this, server] {
+    is_running_[server] = false;
     for (const auto& name : {server + ".out", server + ".err"}) {
       if (const auto held = held_.extract(name)) recover_moved_output(name, held.mapped());
     }
@@ -78,10 +81,15 @@ void output_limiter::look() {
   bool is_busy = false;
   // An operator may have moved the directory away, so it is opened each time.
   if (const auto logs = directory::open_or_make(output_directory_)) {
-    for (const auto& server : servers_.names().value_or(std::vector<std::string>{})) {
+    if (unvisited_.empty()) unvisited_ = servers_.names().value_or(std::vector<std::string>{});
+    for (int count = 0; count < idle_servers_per_look && !unvisited_.empty(); ++count, unvisited_.pop_back()) {
+      is_running_.try_emplace(unvisited_.back(), false);
+    }
+    for (const auto& [server, runs] : is_running_) {
       for (const char* extension : {".out", ".err"}) is_busy |= limit(*logs, server + extension);
     }
   }
+  std::erase_if(is_running_, [](const auto& entry) { return !entry.second; });
   strand_.at(strand_.now() + (is_busy ? busy_look_interval : look_interval), [this] { look(); });
 }
 
@@ -109,4 +117,4 @@ bool output_limiter::limit(const directory& logs, const std::string& name) const
   return ::ftruncate(file.get(), 0) == 0;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

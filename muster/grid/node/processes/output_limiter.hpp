@@ -5,15 +5,18 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Limits the size of the files `<server>.out` and `<server>.err`. Once a second, it copies each oversized file to
 /// `<name>.1` and truncates it. Renaming would not work, because a server keeps its files open, even while no node is
 /// running. The limiter has its own thread, because a disk may hang.
+///
+/// Each pass covers the running servers, and a few of the others in turn, because an operator can start those by hand.
 class output_limiter {
  public:
   /// `servers` has a directory for each server, and outlives this object. `on_loss` is called if an oversized file
@@ -28,7 +31,7 @@ class output_limiter {
 
  private:
   struct held_file {
-    file_descriptor file;
+    os::file_descriptor file;
     std::optional<off_t> size_when_gone{};
   };
 
@@ -41,8 +44,12 @@ class output_limiter {
   const directory& servers_;
   const std::uint64_t bytes_max_;
   const std::function<void(const error&)> on_loss_;
-  std::map<std::string, held_file> held_;  ///< the open output files, by name; only for the limiter's thread
-  strand strand_{{.name = "output"}};
+  // Only the limiter's thread uses the following containers.
+  std::map<std::string, held_file> held_;  ///< the open output files, by name
+  /// The servers of the next pass, and whether each runs. One that has exited is included once, for its last output.
+  std::map<std::string, bool> is_running_;
+  std::vector<std::string> unvisited_;  ///< the installed servers that have not had their turn yet
+  os::strand strand_{{.name = "output"}};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -10,7 +10,7 @@
 
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 constexpr std::chrono::seconds sweep_interval_max{600};
@@ -47,8 +47,8 @@ void output_sweeper::sweep() {
     if (const auto folder = servers_.open_child(server); folder || folder.error().code != errc::not_found) continue;
     struct stat status{};
     if (::fstatat(logs->fd(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(status.st_mode)) continue;
-    if (wall_clock_ms() / 1000 - status.st_mtime > kept_time_.count()) ::unlinkat(logs->fd(), name.c_str(), 0);
+    if (os::wall_clock_ms() / 1000 - status.st_mtime > kept_time_.count()) ::unlinkat(logs->fd(), name.c_str(), 0);
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

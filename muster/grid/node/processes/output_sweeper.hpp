@@ -6,7 +6,7 @@
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Deletes the output files of servers that the node no longer has. It has its own thread, because a disk may hang.
 class output_sweeper {
@@ -25,7 +25,7 @@ class output_sweeper {
   const std::string output_directory_;
   const directory& servers_;
   const std::chrono::seconds kept_time_;
-  strand strand_{{.name = "sweeper"}};
+  os::strand strand_{{.name = "sweeper"}};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -4,7 +4,7 @@
 #include <sstream>
 #include <string_view>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 std::uint16_t listed_socket::port() const {
   return static_cast<std::uint16_t>(std::strtoul(&local_address[local_address.find(':') + 1], nullptr, 16));
@@ -39,4 +39,4 @@ std::vector<id_range> parse_id_map(std::istream& map) {
   return ranges;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

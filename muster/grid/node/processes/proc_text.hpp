@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Parses the text of files in /proc; see proc(5). These functions open no file, and any input is safe.
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// A row of /proc/net/tcp, which any user may read.
 struct listed_socket {
@@ -40,4 +40,4 @@ struct id_range {
 /// Parses a uid map. Stops at the first malformed line, and returns the ranges before it.
 [[nodiscard]] std::vector<id_range> parse_id_map(std::istream& map);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

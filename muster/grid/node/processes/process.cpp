@@ -11,15 +11,15 @@
 
 #include "muster/grid/node/processes/signal_names.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 result<process> process::open(pid_t pid) {
-  file_descriptor opened{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
+  os::file_descriptor opened{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
   if (opened) return process{pid, std::move(opened)};
   // Also treat EINVAL and ENOENT as "exited": they mean that the pid has been reused as the id of a thread.
   const bool has_exited = errno == ESRCH || errno == EINVAL || errno == ENOENT;
   return fail(has_exited ? errc::not_found : errc::unavailable, "cannot watch the process {} with pidfd_open: {}", pid,
-              system_message(errno));
+              os::system_message(errno));
 }
 
 result<process> process::open(const process_id& id) {
@@ -32,7 +32,7 @@ result<process> process::open(const process_id& id) {
 }
 
 result<void> process::check_support() {
-  const file_descriptor self{static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0))};
+  const os::file_descriptor self{static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0))};
   if (self && ::syscall(SYS_pidfd_send_signal, self.get(), 0, nullptr, 0) == 0) return {};
   const int errno_value = errno;
   utsname system{};
@@ -49,7 +49,7 @@ result<void> process::check_support() {
         "SystemCallFilter";
   }
   return fail(errc::unsupported, "cannot watch servers with {}: {}{}", self ? "pidfd_send_signal" : "pidfd_open",
-              system_message(errno_value), cause);
+              os::system_message(errno_value), cause);
 }
 
 bool process::has_ended() const {
@@ -59,8 +59,8 @@ bool process::has_ended() const {
 
 result<void> process::signal(int number) const {
   if (::syscall(SYS_pidfd_send_signal, fd(), number, nullptr, 0) == 0 || errno == ESRCH) return {};
-  const std::string reason = system_message(errno);
+  const std::string reason = os::system_message(errno);
   return fail(errc::permission_denied, "cannot send {} to the process {}: {}", signal_name(number), pid_, reason);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -6,7 +6,7 @@
 #include "muster/grid/node/processes/process_list.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// A handle to a server's process. It uses a pidfd, so its signals cannot reach a later process with the same pid.
 /// The destructor leaves the process running.
@@ -28,10 +28,10 @@ class process {
   [[nodiscard]] result<void> signal(int number) const;
 
  private:
-  process(pid_t id, file_descriptor opened) : pid_{id}, fd_{std::move(opened)} {}
+  process(pid_t id, os::file_descriptor opened) : pid_{id}, fd_{std::move(opened)} {}
 
   pid_t pid_;
-  file_descriptor fd_;
+  os::file_descriptor fd_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -11,7 +11,7 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// Guesses whether a process is an Ice server. This is the fallback for a server whose published ports differ from
@@ -22,10 +22,10 @@ bool looks_like_ice_server(const listed_process& member) {
          });
 }
 
-/// Recognizes a server that `su` or `sudo` has left in the background. It has lost the inherited mark that ties it to
+/// Recognizes a server that `su` or `sudo` has left in the background. It has lost the inherited tag that ties it to
 /// its server, and has become a child of the node.
-bool is_unmarked_orphan(const listed_process& listed, const std::string& configuration) {
-  if (listed.mark != 0 || configuration.empty() || listed.parent != ::getpid()) return false;
+bool is_untagged_orphan(const listed_process& listed, const std::string& configuration) {
+  if (listed.tag != 0 || configuration.empty() || listed.parent != ::getpid()) return false;
   return std::ranges::any_of(command_line_of(listed.pid), [&](const std::string& argument) {
     return argument.contains("--Ice.Config=" + configuration);
   });
@@ -74,9 +74,9 @@ process_family::member_list process_family::members_in(const std::vector<listed_
   member_list members;
   std::set<pid_t> pids;
   for (const auto& listed : processes) {  // one pass is enough, because parents come before their children
-    const bool is_member = (server_.mark != 0 && listed.mark == server_.mark) || listed.pid == watched_pid ||
+    const bool is_member = (server_.tag != 0 && listed.tag == server_.tag) || listed.pid == watched_pid ||
                            listed.group == group || known_.contains(listed.id()) || pids.contains(listed.parent) ||
-                           (server_.mark != 0 && is_unmarked_orphan(listed, server_.configuration));
+                           (server_.tag != 0 && is_untagged_orphan(listed, server_.configuration));
     if (!is_member || listed.pid == node) continue;
     pids.insert(listed.pid);
     // Skip a process that the node may not signal, because the node would wait for it forever.
@@ -126,7 +126,7 @@ bool process_family::watch_registrant(const member_list& members) {
   return true;
 }
 
-void process_family::note_registration(const grid_node::note_registration& registration) {
+void process_family::note_registration(const grid::node::note_registration& registration) {
   if (role_ == role::registered || role_ == role::leftover) return;
   const auto endpoints = config::parse_endpoints(catalog::endpoints_text(registration.proxy.view()));
   for (const auto& endpoint : endpoints.value_or(std::vector<config::endpoint_text>{})) {
@@ -176,8 +176,8 @@ bool process_family::is_helper(const listed_process& member, const member_list& 
   return helpers_.contains(member.id()) || std::ranges::none_of(members, is_script);
 }
 
-result<void> process_family::signal(int number, grid_node::signal_scope scope, bool asks_to_end) {
-  using grid_node::signal_scope;
+result<void> process_family::signal(int number, grid::node::signal_scope scope, bool asks_to_end) {
+  using grid::node::signal_scope;
   was_killed_ |= number == SIGKILL;
   was_told_to_end_ |= asks_to_end || number == SIGKILL || number == SIGTERM;
   const bool is_for_one = scope == signal_scope::server && number != SIGKILL;
@@ -194,4 +194,4 @@ result<void> process_family::signal(int number, grid_node::signal_scope scope, b
   return number == SIGKILL ? watched_.signal(number) : result<void>{};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

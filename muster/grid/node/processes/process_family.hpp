@@ -11,15 +11,15 @@
 #include "muster/grid/node/processes/child_reaper.hpp"
 #include "muster/grid/node/processes/process.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Tracks all processes that belong to one run of a server; grid/node/host.hpp has the rules. The members are the
-/// processes with the server's mark (an inherited tag; see process_mark.hpp), their descendants, and the process group
+/// processes with the server's tag (which is inherited; see process_tag.hpp), their descendants, and the process group
 /// of the node's child. The family watches one member at a time. Only one thread may use it at a time.
 class process_family {
  public:
   struct description {
-    std::uint64_t mark{};
+    std::uint64_t tag{};
     std::string failure_hint{};  ///< appended to the error message if the server fails
     std::int32_t deactivation_timeout_s{};
     std::string configuration{};  ///< the path of the server's configuration file
@@ -39,10 +39,10 @@ class process_family {
   /// Returns a listing that has all members. If `is_below_node`, it reads neither other servers nor foreign processes.
   [[nodiscard]] std::vector<listed_process> list() const;
 
-  [[nodiscard]] result<void> signal(int number, grid_node::signal_scope scope, bool asks_to_end = false);
+  [[nodiscard]] result<void> signal(int number, signal_scope scope, bool asks_to_end = false);
   /// Records the registered ports. After the final registration, `watched` becomes the process that has registered, if
   /// that process can be found.
-  void note_registration(const grid_node::note_registration& registration);
+  void note_registration(const grid::node::note_registration& registration);
 
   enum class progress : std::uint8_t {
     replaced,      ///< another process has become the main process, and is now `watched`
@@ -78,7 +78,7 @@ class process_family {
 
   std::set<std::uint16_t> ports_;  ///< the ports of the registered proxies
   /// The server's processes at the last scan of /proc. They are remembered because `su` and `sudo` remove the inherited
-  /// mark that ties a process to its server.
+  /// tag that ties a process to its server.
   std::set<process_id> known_;
   std::set<process_id> scripts_;  ///< the start scripts: the main process's ancestors at the time of its registration
   std::set<process_id> helpers_;  ///< the server's processes at its registration, except the start scripts
@@ -87,4 +87,4 @@ class process_family {
   bool was_killed_{false};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

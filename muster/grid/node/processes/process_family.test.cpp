@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// A child of this process that waits until it is killed.
@@ -42,4 +42,4 @@ TEST(process_family, reads_neither_other_servers_nor_foreign_processes) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

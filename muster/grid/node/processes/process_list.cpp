@@ -11,9 +11,9 @@
 #include <sstream>
 #include <unordered_set>
 
-#include "muster/grid/node/processes/process_mark.hpp"
+#include "muster/grid/node/processes/process_tag.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The ids of the processes or threads in a directory of /proc.
@@ -37,13 +37,13 @@ std::vector<listed_process> read_all(const std::function<std::vector<pid_t>()>& 
   for (int pass = 0; pass < passes_max && std::exchange(has_missed_one, false); ++pass) {
     for (const pid_t pid : list_pids()) {
       if (!seen.insert(pid).second) continue;
-      const auto mark = mark_of(pid);
+      const auto tag = tag_of(pid);
       auto listed = read_process(pid);
       if (!listed || listed->has_ended) {
         has_missed_one = true;
         continue;
       }
-      listed->mark = mark;
+      listed->tag = tag;
       processes.push_back(*std::move(listed));
     }
   }
@@ -54,7 +54,7 @@ std::vector<listed_process> read_all(const std::function<std::vector<pid_t>()>& 
 }  // namespace
 
 std::string read_proc_file(pid_t pid, std::string_view name) {
-  const file_descriptor file{::open(fmt::format("/proc/{}/{}", pid, name).c_str(), O_RDONLY | O_CLOEXEC)};
+  const os::file_descriptor file{::open(fmt::format("/proc/{}/{}", pid, name).c_str(), O_RDONLY | O_CLOEXEC)};
   std::array<char, 4096> content{};
   const ssize_t length = file ? ::read(file.get(), content.data(), content.size()) : 0;
   return {content.data(), static_cast<std::size_t>(std::max<ssize_t>(length, 0))};
@@ -118,4 +118,4 @@ std::vector<std::string> command_line_of(pid_t pid) {
   return arguments;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

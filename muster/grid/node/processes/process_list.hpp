@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Identifies a process until the machine restarts. Older processes sort first.
 struct process_id {
@@ -28,7 +28,7 @@ struct listed_process {
   std::uint64_t start_ticks{};
   std::size_t thread_count{};
   bool has_ended{false};            ///< it is a zombie
-  std::uint64_t mark{};             ///< identifies the process's server (process_mark.hpp); set only in listings
+  std::uint64_t tag{};              ///< identifies the process's server (process_tag.hpp); set only in listings
   std::uint64_t processor_ticks{};  ///< CPU time, including that of the children that it has reaped
   std::uint64_t children_ticks{};   ///< the children's share of `processor_ticks`
   std::uint64_t resident_pages{};
@@ -55,4 +55,4 @@ struct listed_process {
 /// process's memory, so the call may block while that memory is locked or being paged in.
 [[nodiscard]] std::vector<std::string> command_line_of(pid_t pid);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <sstream>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 process_records::process_records(const directory& record_dir) : record_dir_{record_dir} {
   std::ifstream{"/proc/sys/kernel/random/boot_id"} >> boot_id_;
@@ -14,7 +14,7 @@ process_records::process_records(const directory& record_dir) : record_dir_{reco
 
 void process_records::write(const std::string& server, pid_t pid, std::int32_t deactivation_timeout_s) const {
   const std::string text = fmt::format("{} {} {}", boot_id_, deactivation_timeout_s, read_proc_file(pid, "stat"));
-  const file_descriptor record = record_dir_.open_file(server, O_WRONLY | O_CREAT | O_TRUNC);
+  const os::file_descriptor record = record_dir_.open_file(server, O_WRONLY | O_CREAT | O_TRUNC);
   if (!record || ::write(record.get(), text.data(), text.size()) != std::ssize(text)) remove(server);
 }
 
@@ -36,4 +36,4 @@ result<std::optional<process_record>> process_records::read(const std::string& s
   return process_record{listed->id(), timeout_s};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

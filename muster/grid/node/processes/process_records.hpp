@@ -7,7 +7,7 @@
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 struct process_record {
   process_id process;
@@ -23,7 +23,7 @@ class process_records {
   explicit process_records(const directory& record_dir);
 
   /// Records on disk which process is the server's. Ignores failures, such as a full disk, because the processes can
-  /// still be found by the server mark that they inherit (process_mark.hpp).
+  /// still be found by the server tag that they inherit (process_tag.hpp).
   void write(const std::string& server, pid_t pid, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
   /// Reads the record of the server's process. Returns nothing if it is missing, incomplete, or from before a reboot.
@@ -34,4 +34,4 @@ class process_records {
   std::string boot_id_{"unknown"};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -9,16 +9,16 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 result<void> process_table::start(end_handler on_end) {
   const auto child_ends = child_reaper::start();
   if (!child_ends) return fail(child_ends.error());
-  poller_ = file_descriptor{::epoll_create1(EPOLL_CLOEXEC)};
-  stop_event_ = file_descriptor{::eventfd(0, EFD_CLOEXEC)};
+  poller_ = os::file_descriptor{::epoll_create1(EPOLL_CLOEXEC)};
+  stop_event_ = os::file_descriptor{::eventfd(0, EFD_CLOEXEC)};
   if (!poller_ || !stop_event_ || !poll_for(stop_event_.get(), stop_key, EPOLLIN) ||
       !poll_for(*child_ends, child_key, EPOLLIN)) {
-    return fail(errc::unavailable, "cannot watch processes: {}", system_message(errno));
+    return fail(errc::unavailable, "cannot watch processes: {}", os::system_message(errno));
   }
   return thread_.start([this, handler = std::move(on_end)] { report_ends(handler); });
 }
@@ -52,7 +52,7 @@ void process_table::report_ends(const end_handler& on_end) {
       has_reaped_all = reaper_.reap_ended();
       continue;
     }
-    std::unique_lock lock{mutex_};
+    mutex_lock lock{mutex_};
     const auto found = servers_by_key_.find(key);
     if (found == servers_by_key_.end()) continue;
     const std::string server = found->second;
@@ -63,7 +63,7 @@ void process_table::report_ends(const end_handler& on_end) {
 
 result<void> process_table::add(const std::string& server, process_family family) {
   {
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     const bool is_new = entries_.emplace(server, entry{std::move(family)}).second;
     MUSTER_INVARIANT(is_new, "a server runs once at a time");
   }
@@ -73,33 +73,33 @@ result<void> process_table::add(const std::string& server, process_family family
 }
 
 result<void> process_table::watch(const std::string& server) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   auto& [family, key] = entries_.at(server);
   // Use a new key, so that pending events for the previously watched process are ignored.
   servers_by_key_.erase(std::exchange(key, ++last_key_));
   servers_by_key_.emplace(key, server);
   if (poll_for(family.watched().fd(), key, EPOLLIN | EPOLLONESHOT)) return {};
-  return fail(errc::unavailable, "cannot watch the process of the server '{}': {}", server, system_message(errno));
+  return fail(errc::unavailable, "cannot watch the process of the server '{}': {}", server, os::system_message(errno));
 }
 
 process_family* process_table::find(const std::string& server) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   const auto found = entries_.find(server);
   return found == entries_.end() ? nullptr : &found->second.family;
 }
 
 void process_table::remove(const std::string& server) {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   servers_by_key_.erase(entries_.extract(server).mapped().key);
 }
 
 std::size_t process_table::size() const {
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   return entries_.size();
 }
 
 std::shared_ptr<const std::vector<listed_process>> process_table::processes_after(time_point time) {
-  const std::lock_guard lock{list_mutex_};
+  const mutex_guard lock{list_mutex_};
   if (!list_ || list_time_ <= time) {
     list_time_ = std::chrono::steady_clock::now();
     list_ = std::make_shared<const std::vector<listed_process>>(list_processes());
@@ -107,4 +107,4 @@ std::shared_ptr<const std::vector<listed_process>> process_table::processes_afte
   return list_;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

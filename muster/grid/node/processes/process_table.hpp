@@ -4,14 +4,14 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/node/processes/process_family.hpp"
 #include "muster/os/thread_group.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Holds the processes of each running server, and has one thread that waits for any of them to exit. Calls for
 /// different servers may run concurrently.
@@ -56,20 +56,20 @@ class process_table {
   [[nodiscard]] bool poll_for(int fd, std::uint64_t key, std::uint32_t events) const;
   void report_ends(const end_handler& on_end);
 
-  file_descriptor poller_;
-  file_descriptor stop_event_;
+  os::file_descriptor poller_;
+  os::file_descriptor stop_event_;
   child_reaper reaper_;
 
-  mutable std::mutex mutex_;  ///< guards `entries_`, `servers_by_key_` and `last_key_`
-  std::map<std::string, entry> entries_;
-  std::map<std::uint64_t, std::string> servers_by_key_;
-  std::uint64_t last_key_{child_key};
+  mutable checked_mutex mutex_;
+  std::map<std::string, entry> entries_ MUSTER_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, std::string> servers_by_key_ MUSTER_GUARDED_BY(mutex_);
+  std::uint64_t last_key_ MUSTER_GUARDED_BY(mutex_){child_key};
 
-  std::mutex list_mutex_;  ///< guards `list_` and `list_time_`
-  std::shared_ptr<const std::vector<listed_process>> list_;
-  time_point list_time_{};
+  checked_mutex list_mutex_;
+  std::shared_ptr<const std::vector<listed_process>> list_ MUSTER_GUARDED_BY(list_mutex_);
+  time_point list_time_ MUSTER_GUARDED_BY(list_mutex_){};
 
-  thread_group thread_{"server-watch"};
+  os::thread_group thread_{"server-watch"};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -8,9 +8,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "muster/grid/node/processes/process_mark.hpp"
+#include "muster/grid/node/processes/process_tag.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 constexpr const char* cpu_times_file = "cpu-times";
@@ -20,22 +20,22 @@ using process_group = std::vector<listed_process>;
 
 std::uint64_t growth(std::uint64_t before, std::uint64_t after) { return after - std::min(before, after); }
 
-std::map<std::string, process_group> processes_by_server(const node_protocol::usage_report& wanted,
+std::map<std::string, process_group> processes_by_server(const protocol::usage_report& wanted,
                                                          const directory& servers) {
   std::map<std::string, process_group> out;
-  std::map<std::uint64_t, process_group*> by_mark;
+  std::map<std::uint64_t, process_group*> by_tag;
   std::map<pid_t, process_group*> by_pid;
-  for (const auto& [id, usage] : wanted.servers) by_mark[mark_for(servers, id)] = by_pid[usage.pid] = &out[id];
-  by_mark.erase(0);
+  for (const auto& [id, usage] : wanted.servers) by_tag[tag_for(servers, id)] = by_pid[usage.pid] = &out[id];
+  by_tag.erase(0);
   auto processes = list_process_trees([] { return children_of(::getpid()); });
   // Only the survivors of a node that was killed do not descend from this process.
   const auto is_server = [&](const listed_process& listed) { return by_pid.contains(listed.pid); };
   if (std::cmp_less(std::ranges::count_if(processes, is_server), by_pid.size())) processes = list_processes();
-  // A process that is not tagged with a server (process_mark.hpp) belongs to the server of its parent. One pass is
+  // A process that is not tagged with a server (process_tag.hpp) belongs to the server of its parent. One pass is
   // enough, because parents are listed first.
   for (const auto& listed : processes) {
     auto*& group = by_pid[listed.pid];
-    if (group == nullptr) group = by_mark.contains(listed.mark) ? by_mark[listed.mark] : by_pid[listed.parent];
+    if (group == nullptr) group = by_tag.contains(listed.tag) ? by_tag[listed.tag] : by_pid[listed.parent];
     if (group != nullptr) group->push_back(listed);
   }
   return out;
@@ -74,7 +74,7 @@ usage_meter::usage_meter(const node_directory& files) : files_{files} {
   for (process_id id; lines >> id.pid >> id.start_ticks;) lines >> stored_ticks_[id];
 }
 
-node_protocol::usage_report usage_meter::measure(node_protocol::usage_report wanted) {
+protocol::usage_report usage_meter::measure(protocol::usage_report wanted) {
   const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   const auto ticks_per_second = static_cast<std::uint64_t>(::sysconf(_SC_CLK_TCK));
   std::map<std::string, cpu_counter> counters;
@@ -114,4 +114,4 @@ void usage_meter::store(std::map<process_id, std::uint64_t> ticks) {
   if (file) std::ignore = ::write(file.get(), text.data(), text.size());
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

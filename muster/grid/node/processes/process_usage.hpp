@@ -8,7 +8,7 @@
 #include "muster/grid/node/processes/process_list.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Adds up the CPU time of one server's processes in a monotonic counter. A plain sum would lose the time of exited
 /// orphans, because the kernel credits a process's time only to the parent that reaps it.
@@ -35,7 +35,7 @@ class usage_meter {
   explicit usage_meter(const node_directory& files);
 
   /// Fills in the memory and CPU usage of the servers in `wanted`, whose pids must be set. Scans /proc once.
-  [[nodiscard]] node_protocol::usage_report measure(node_protocol::usage_report wanted);
+  [[nodiscard]] protocol::usage_report measure(protocol::usage_report wanted);
 
  private:
   /// Returns the server's counter if it already covers the process `main`, or else a new counter.
@@ -49,4 +49,4 @@ class usage_meter {
   std::map<process_id, std::uint64_t> stored_ticks_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 listed_process with_ticks(pid_t pid, std::uint64_t own, std::uint64_t of_children = 0) {
@@ -31,4 +31,4 @@ TEST(cpu_time, goes_on_from_the_total_before_a_reload) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -6,10 +6,10 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 struct regular_file {
-  file_descriptor fd;
+  os::file_descriptor fd;
   std::uint64_t size{0};
 };
 
@@ -18,4 +18,4 @@ struct regular_file {
 /// /proc/self from exposing the node's open files.
 [[nodiscard]] result<regular_file> open_regular_file(const std::filesystem::path& path);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -7,7 +7,7 @@
 
 #include "muster/config/number_text.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 constexpr const char* removal_clock_file = ".clock";
@@ -60,4 +60,4 @@ bool is_short_of_space(std::uintmax_t available_bytes, std::uintmax_t capacity_b
   return available_bytes < std::min(capacity_bytes / 10, ample_bytes);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

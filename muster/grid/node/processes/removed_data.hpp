@@ -8,7 +8,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/node/processes/directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// The directory in which a node keeps the data of removed servers and IceBox services for a while. Each entry is named
 /// `<time of the removal>-<label>`. Entries with other names are left alone. This class deletes nothing.
@@ -50,4 +50,4 @@ class removed_data {
 /// Whether a disk is so full that removed data must make room.
 [[nodiscard]] bool is_short_of_space(std::uintmax_t available_bytes, std::uintmax_t capacity_bytes);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

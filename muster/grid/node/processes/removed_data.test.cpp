@@ -7,7 +7,7 @@
 
 #include "muster/grid/node/processes/server_host.test.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 using std::chrono::days;
@@ -69,4 +69,4 @@ TEST(disk_space, is_short_only_below_both_a_tenth_and_a_gibibyte) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

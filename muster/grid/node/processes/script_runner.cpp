@@ -16,7 +16,7 @@
 #include "muster/grid/node/processes/process.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// How often a waiting thread checks for its timeout, and for the runner's shutdown.
@@ -58,13 +58,13 @@ void script_runner::run(script_request request, const std::function<void(const r
 }
 
 result<script_result> script_runner::run_to_end(const script_request& request) const {
-  const auto deadline = now() + request.timeout;
+  const auto deadline = os::now() + request.timeout;
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-    return fail(errc::limit_exceeded, "cannot create a pipe for the script's output: {}", system_message(errno));
+    return fail(errc::limit_exceeded, "cannot create a pipe for the script's output: {}", os::system_message(errno));
   }
-  const file_descriptor output{ends[0]};
-  file_descriptor for_child{ends[1]};
+  const os::file_descriptor output{ends[0]};
+  os::file_descriptor for_child{ends[1]};
   ::fcntl(output.get(), F_SETFL, O_NONBLOCK);
   const auto user = tools_.accounts.of({.user = request.user});
   if (!user) return fail(user.error());
@@ -80,7 +80,7 @@ result<script_result> script_runner::run_to_end(const script_request& request) c
   std::array<pollfd, 2> watched{{{running ? running->fd() : -1, POLLIN, 0}, {output.get(), POLLIN, 0}}};
   auto& [end, pipe] = watched;
   // Wait for the command to exit, not for the pipe to close, because a child of the command may keep the pipe open.
-  while (running && end.revents == 0 && !is_stopping_ && now() < deadline) {
+  while (running && end.revents == 0 && !is_stopping_ && os::now() < deadline) {
     if (::poll(watched.data(), watched.size(), script_poll_interval_ms) <= 0 || pipe.revents == 0) continue;
     if (!read_script_output(pipe.fd, out.output, request.output_bytes_max)) pipe.fd = -1;
   }
@@ -94,4 +94,4 @@ result<script_result> script_runner::run_to_end(const script_request& request) c
   return running ? result<script_result>{std::move(out)} : fail(errc::limit_exceeded, "{}", running.error().message);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -13,7 +13,7 @@
 #include "muster/grid/node/processes/server_launcher.hpp"
 #include "muster/os/thread_group.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// The parts of a `server_host` that other code needs to start processes.
 struct process_tools {
@@ -54,7 +54,7 @@ class script_runner {
 
   const process_tools tools_;
   std::atomic<bool> is_stopping_{false};
-  thread_group threads_{"script"};
+  os::thread_group threads_{"script"};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -3,17 +3,17 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include <xxhash.h>
 
+#include "muster/base/mutex.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The content of the record of an id that belongs to an account. No application has this name.
@@ -25,7 +25,7 @@ std::filesystem::path record_of(const std::filesystem::path& data_directory, uid
 
 /// The name of the application that has the id. Fails with `not_found` if the id is not reserved.
 result<std::string> read_holder(const std::filesystem::path& record) {
-  return read_file(record, state_file_bytes_max).transform([](const bytes& name) {
+  return os::read_file(record, state_file_bytes_max).transform([](const bytes& name) {
     return std::string{name.begin(), name.end()};
   });
 }
@@ -37,12 +37,12 @@ result<std::string> reserve(const std::filesystem::path& record, uid_t id, std::
   if (!is_taken) return fail(is_taken.error());
   // Record an account's id too. Otherwise the application would move to that id when the account is deleted.
   const auto holder = *is_taken ? taken_by_account : application;
-  static std::mutex mutex;  // the copies of a program are installed on several threads
-  const std::scoped_lock lock{mutex};
+  static checked_mutex mutex;  // the copies of a program are installed on several threads
+  const mutex_guard lock{mutex};
   if (auto other = read_holder(record); other || other.error().code != errc::not_found) return other;
   return directory::open_or_make(record.parent_path())
-      .and_then([&](const directory&) { return sync_directory(record.parent_path().parent_path()); })
-      .and_then([&] { return save_file(record, bytes{holder.begin(), holder.end()}); })
+      .and_then([&](const directory&) { return os::sync_directory(record.parent_path().parent_path()); })
+      .and_then([&] { return os::save_file(record, bytes{holder.begin(), holder.end()}); })
       .transform([&] { return std::string{holder}; });
 }
 
@@ -52,9 +52,10 @@ account account_with(uid_t id, const std::string& application) {
 
 }  // namespace
 
-result<std::optional<account>> server_accounts::of(const descriptor::server_plan& plan) const {
+result<std::optional<account>> server_accounts::of(const catalog::descriptor::server_plan& plan) const {
   auto shared = account_for(plan.user, allows_root);
-  if (!is_agent || !plan.user.empty() || !std::ranges::contains(plan.environment, descriptor::own_user_variable)) {
+  if (!is_agent || !plan.user.empty() ||
+      !std::ranges::contains(plan.environment, catalog::descriptor::own_user_variable)) {
     return shared;
   }
   // A server that a node of 0.9.0 has installed may still be running as `nobody`, so it keeps that user.
@@ -85,4 +86,4 @@ result<std::optional<account>> server_accounts::of_file(const std::filesystem::p
   });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

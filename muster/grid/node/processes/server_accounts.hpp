@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/node/processes/account.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Decides which user a server runs as. Any thread may call it. The calls block while they query the user database,
 /// and their results and errors are those of `account_for`.
@@ -20,9 +20,9 @@ struct server_accounts {
   bool is_agent{false};
 
   /// Reserves an id at the first call for an application that needs one. Fails with `limit_exceeded` if none is left.
-  [[nodiscard]] result<std::optional<account>> of(const descriptor::server_plan& plan) const;
+  [[nodiscard]] result<std::optional<account>> of(const catalog::descriptor::server_plan& plan) const;
   /// The user who owns the file or the symbolic link. If servers may not run as that user, it is the default user.
   [[nodiscard]] result<std::optional<account>> of_file(const std::filesystem::path& file) const;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -12,14 +12,14 @@
 #include "muster/grid/node/processes/directory_tree.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
-std::string configuration_name(const descriptor::communicator_plan& communicator) {
+std::string configuration_name(const catalog::descriptor::communicator_plan& communicator) {
   return communicator.service.empty() ? "config" : "config_" + communicator.service;
 }
 
-result<void> check_names_in(const descriptor::server_plan& plan) {
+result<void> check_names_in(const catalog::descriptor::server_plan& plan) {
   for (const auto& communicator : plan.communicators) {
     if (auto checked = check_file_name(configuration_name(communicator)); !checked) return checked;
   }
@@ -29,7 +29,7 @@ result<void> check_names_in(const descriptor::server_plan& plan) {
   return {};
 }
 
-result<void> make_data_directories(const directory& server_dir, const descriptor::server_plan& plan,
+result<void> make_data_directories(const directory& server_dir, const catalog::descriptor::server_plan& plan,
                                    const std::optional<account>& owner) {
   std::vector<std::string> names{"data", "dbs", "distrib"};
   for (const auto& communicator : plan.communicators) {
@@ -41,7 +41,7 @@ result<void> make_data_directories(const directory& server_dir, const descriptor
   return {};
 }
 
-result<void> write_configurations(const directory& server_dir, const descriptor::server_plan& plan,
+result<void> write_configurations(const directory& server_dir, const catalog::descriptor::server_plan& plan,
                                   const std::optional<account>& owner) {
   const auto config_dir = server_dir.open_or_make_child("config", owner);
   if (!config_dir) return fail(config_dir.error());
@@ -49,7 +49,7 @@ result<void> write_configurations(const directory& server_dir, const descriptor:
   if (!stale_names) return fail(stale_names.error());
   for (const auto& communicator : plan.communicators) {
     const std::string name = configuration_name(communicator);
-    const std::string text = grid_node::configuration_text(communicator, plan.ice_version);
+    const std::string text = configuration_text(communicator, plan.ice_version);
     if (auto written = config_dir->write(name, text, owner); !written) return written;
     std::erase(*stale_names, name);
   }
@@ -59,14 +59,14 @@ result<void> write_configurations(const directory& server_dir, const descriptor:
   return {};
 }
 
-result<void> install_database(const directory& server_dir, const descriptor::database_plan& database,
+result<void> install_database(const directory& server_dir, const catalog::descriptor::database_plan& database,
                               const std::optional<account>& owner) {
   const auto dbs_dir = server_dir.open_child("dbs");
   if (!dbs_dir) return fail(dbs_dir.error());
   if (database.properties.empty()) return dbs_dir->make_child(database.name, owner);
   const auto database_dir = dbs_dir->open_or_make_child(database.name, owner);
   if (!database_dir) return fail(database_dir.error());
-  return database_dir->write("DB_CONFIG", grid_node::configuration_text(database), owner);
+  return database_dir->write("DB_CONFIG", configuration_text(database), owner);
 }
 
 /// Returns the directory's owner, who should also own its new files. Returns nothing unless this process runs as root.
@@ -95,11 +95,12 @@ server_files::server_files(const node_directory& node, std::chrono::seconds kept
     : servers_{node.servers},
       trash_{node.trash},
       removed_folder_{node.removed},
-      removed_{node.removed, kept_time, now()},
+      removed_{node.removed, kept_time, os::now()},
       keeps_data_{kept_time.count() != 0},
       report_{std::move(report)} {}
 
-result<void> server_files::install(const descriptor::server_plan& plan, const std::optional<account>& owner) const {
+result<void> server_files::install(const catalog::descriptor::server_plan& plan,
+                                   const std::optional<account>& owner) const {
   if (auto checked = check_names_in(plan); !checked) return checked;
   const auto server_dir = servers_.open_or_make_child(plan.id, owner);
   if (!server_dir) return fail(server_dir.error());
@@ -117,7 +118,7 @@ result<void> server_files::install(const descriptor::server_plan& plan, const st
   return write_configurations(*server_dir, plan, files_owner);
 }
 
-result<void> server_files::prepare_start(const descriptor::server_plan& plan,
+result<void> server_files::prepare_start(const catalog::descriptor::server_plan& plan,
                                          const std::optional<account>& owner) const {
   const auto server_dir = servers_.open_child(plan.id);
   if (!server_dir || ::faccessat(server_dir->fd(), "config/config", F_OK, 0) != 0) return install(plan, owner);
@@ -139,18 +140,18 @@ result<void> server_files::erase(const std::string& server, const std::string& s
 
 result<void> server_files::take_away(const directory& parent, const std::string& name, const std::string& label) const {
   if (!keeps_data_ || !holds_data(parent, name, &parent == &servers_ ? 0 : 1)) return move_to_trash(parent, name);
-  return removed_.keep(parent, name, label, now()).transform([this](const std::string& path) {
+  return removed_.keep(parent, name, label, os::now()).transform([this](const std::string& path) {
     report_(event{severity::info, "removed_data_kept"}.with("path", path));
   });
 }
 
 result<void> server_files::delete_old_data() const {
   const auto entries = removed_.list();
-  if (!entries.empty()) removed_.store_clock(now());
+  if (!entries.empty()) removed_.store_clock(os::now());
   for (const auto& kept : entries) {
     std::error_code unknown;
     const auto space = std::filesystem::space(removed_folder_.path(), unknown);
-    const bool has_expired = removed_.has_expired(kept, now());
+    const bool has_expired = removed_.has_expired(kept, os::now());
     if (is_cancelled_ || (!has_expired && (unknown || !is_short_of_space(space.available, space.capacity)))) break;
     // Delete the data in the trash, so that a half-deleted directory never looks complete.
     if (auto moved = move_to_trash(removed_folder_, kept.name); !moved) return moved;
@@ -188,4 +189,4 @@ result<void> server_files::empty_trash() const {
   return outcome;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -10,7 +10,7 @@
 #include "muster/grid/node/processes/node_directory.hpp"
 #include "muster/grid/node/processes/removed_data.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// The directories of servers, laid out like icegridnode's: `servers/<id>/{config,data,data_<service>,dbs,distrib}`.
 /// Calls for different servers may run concurrently. Server ids must have passed `check_file_name`.
@@ -22,10 +22,11 @@ class server_files {
   /// Makes missing directories and writes changed configuration files. Removes the configuration files of IceBox
   /// services that are no longer in the plan. Nothing is synced to disk, because a node daemon installs all servers
   /// again when it starts.
-  [[nodiscard]] result<void> install(const descriptor::server_plan& plan, const std::optional<account>& owner) const;
+  [[nodiscard]] result<void> install(const catalog::descriptor::server_plan& plan,
+                                     const std::optional<account>& owner) const;
 
   /// Installs the server if its configuration is missing, and makes sure that its files belong to `owner`.
-  [[nodiscard]] result<void> prepare_start(const descriptor::server_plan& plan,
+  [[nodiscard]] result<void> prepare_start(const catalog::descriptor::server_plan& plan,
                                            const std::optional<account>& owner) const;
 
   [[nodiscard]] std::string configuration_path(const std::string& server) const;
@@ -56,4 +57,4 @@ class server_files {
   std::atomic<bool> is_cancelled_{false};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

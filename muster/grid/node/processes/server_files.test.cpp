@@ -2,7 +2,7 @@
 
 #include "muster/grid/node/processes/server_host.test.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 using ::testing::EndsWith;
@@ -10,7 +10,7 @@ using ::testing::HasSubstr;
 using hosted_files = host_fixture;
 
 /// The IceBox server "s", with the services "a" and "b" and the database "db".
-descriptor::server_plan icebox_plan() {
+catalog::descriptor::server_plan icebox_plan() {
   return {
       .id = "s", .communicators = {{}, {"a", {{"A", "1"}}}, {"b", {}}}, .databases = {{"db", {{"set_flags", "X"}}}}};
 }
@@ -55,11 +55,11 @@ TEST_F(hosted_files, are_erased_for_one_service_or_the_whole_server) {
   ASSERT_EQ(install(icebox_plan()), "");
   put_file(server_dir / "data_a/closed/file");
   ::chmod((server_dir / "data_a/closed").c_str(), 0);
-  EXPECT_EQ(perform("s", grid_node::erase_data{"a"}), "");
+  EXPECT_EQ(perform("s", erase_data{"a"}), "");
   EXPECT_FALSE(exists(server_dir / "data_a"));
   EXPECT_TRUE(exists(server_dir / "data_b"));
   // "" erases the whole server. The second and third calls find nothing to erase, which is not an error.
-  for (const char* service : {"", "", "b"}) EXPECT_EQ(perform("s", grid_node::erase_data{service}), "");
+  for (const char* service : {"", "", "b"}) EXPECT_EQ(perform("s", erase_data{service}), "");
   EXPECT_FALSE(exists(server_dir));
   EXPECT_TRUE(tests::eventually([&] { return is_empty(data_dir / "muster/trash"); }));
 }
@@ -75,11 +75,11 @@ TEST_F(hosted_files, cannot_have_names_that_escape_their_directory) {
   const auto is_refused = HasSubstr("cannot be the name of a file");
   for (const char* id : {"", ".", "..", "../x"}) {
     EXPECT_THAT(install({.id = id}), is_refused);
-    EXPECT_THAT(perform(id, grid_node::erase_data{}), is_refused);
+    EXPECT_THAT(perform(id, erase_data{}), is_refused);
   }
   EXPECT_THAT(install({.id = "s", .communicators = {{"a/../../x"}}}), is_refused);
   EXPECT_THAT(install({.id = "s", .databases = {{".."}}}), is_refused);
-  EXPECT_THAT(perform("s", grid_node::erase_data{"a/.."}), is_refused);
+  EXPECT_THAT(perform("s", erase_data{"a/.."}), is_refused);
   EXPECT_TRUE(is_empty(data_dir / "servers"));
 }
 
@@ -99,16 +99,16 @@ TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) 
   remove_all(server_dir / "config");
   create_symlink(outside.parent_path(), server_dir / "config");
   EXPECT_THAT(install(icebox_plan()), HasSubstr("symbolic link"));
-  EXPECT_EQ(perform("s", grid_node::erase_data{}), "");
+  EXPECT_EQ(perform("s", erase_data{}), "");
   EXPECT_TRUE(tests::eventually([&] { return is_empty(data_dir / "muster/trash"); }));
   EXPECT_EQ(text_of(outside), "kept");
   EXPECT_EQ(status_of(outside).st_uid, ::geteuid());
 }
 
 TEST_F(hosted_files, keep_a_server_disabled_until_it_is_enabled_or_erased) {
-  for (const char* id : {"disabled", "enabled", "erased"}) post(id, grid_node::store_enabled{/*is_enabled=*/false});
-  post("enabled", grid_node::store_enabled{/*is_enabled=*/true});
-  post("erased", grid_node::erase_data{});
+  for (const char* id : {"disabled", "enabled", "erased"}) post(id, store_enabled{/*is_enabled=*/false});
+  post("enabled", store_enabled{/*is_enabled=*/true});
+  post("erased", erase_data{});
   reopen();
   ASSERT_EQ(host->found_servers().size(), 1U);
   EXPECT_EQ(host->found_servers()[0].id, "disabled");
@@ -124,4 +124,4 @@ TEST_F(hosted_files, are_refused_to_a_second_node) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -16,16 +16,16 @@
 #include "muster/grid/node/processes/output_journal.hpp"
 #include "muster/grid/node/processes/output_limiter.hpp"
 #include "muster/grid/node/processes/output_sweeper.hpp"
-#include "muster/grid/node/processes/process_mark.hpp"
 #include "muster/grid/node/processes/process_records.hpp"
 #include "muster/grid/node/processes/process_table.hpp"
+#include "muster/grid/node/processes/process_tag.hpp"
 #include "muster/grid/node/processes/process_usage.hpp"
 #include "muster/grid/node/processes/server_files.hpp"
 #include "muster/grid/node/processes/server_launcher.hpp"
 #include "muster/grid/node/processes/signal_names.hpp"
 #include "muster/grid/node/processes/start_records.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The *lane* for jobs that read only /proc. A lane is a group of jobs that share a limited number of threads (see
@@ -34,23 +34,23 @@ constexpr const char* process_lane = "processes";
 /// The other queues are named after server ids. Ids contain no slash, so this name cannot collide with them.
 constexpr const char* trash_queue = "/trash";
 
-std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
-std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
-std::string lane_of(const grid_node::check_spawn& action) { return "check as " + action.plan->user; }
-std::string lane_of(const grid_node::erase_data&) { return "erase"; }
-std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
-std::string lane_of(const grid_node::store_drained&) { return "sync"; }
-std::string lane_of(const grid_node::store_grid&) { return "sync"; }
-std::string lane_of(const grid_node::store_plans&) { return "sync"; }
-std::string lane_of(const grid_node::store_revocations&) { return "sync"; }
-std::string lane_of(const grid_node::signal_process&) { return process_lane; }
-std::string lane_of(const grid_node::note_registration&) { return process_lane; }
+std::string lane_of(const install_server& action) { return "install as " + action.plan->user; }
+std::string lane_of(const spawn_process& action) { return "spawn as " + action.plan->user; }
+std::string lane_of(const check_spawn& action) { return "check as " + action.plan->user; }
+std::string lane_of(const erase_data&) { return "erase"; }
+std::string lane_of(const store_enabled&) { return "sync"; }  // waits for fsync
+std::string lane_of(const store_drained&) { return "sync"; }
+std::string lane_of(const store_grid&) { return "sync"; }
+std::string lane_of(const store_plans&) { return "sync"; }
+std::string lane_of(const store_revocations&) { return "sync"; }
+std::string lane_of(const signal_process&) { return process_lane; }
+std::string lane_of(const note_registration&) { return process_lane; }
 
 /// Names the queue after the paths to check, so that a hanging check does not block a plan that avoids the hanging
 /// path.
-std::string check_queue_of(const descriptor::server_plan& plan) {
+std::string check_queue_of(const catalog::descriptor::server_plan& plan) {
   return fmt::format("/check/{} {} {} {}", plan.id, plan.executable, plan.working_directory,
-                     descriptor::properties_of(plan)(descriptor::environment_file_property));
+                     catalog::descriptor::properties_of(plan)(catalog::descriptor::environment_file_property));
 }
 
 std::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
@@ -58,9 +58,9 @@ std::unexpected<error> property_error(std::string_view property, const std::file
   return fail(cause.code, "{}={}: {}", property, value.string(), cause.message);
 }
 
-std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
+std::uint64_t size_of_error_output(const catalog::descriptor::server_plan& plan) {
   auto name = journal_path_of(plan);
-  if (name.empty()) name = descriptor::properties_of(plan)("Ice.StdErr");
+  if (name.empty()) name = catalog::descriptor::properties_of(plan)("Ice.StdErr");
   std::error_code missing;
   const auto size = name.empty() ? 0 : file_size(std::filesystem::path{plan.working_directory} / name, missing);
   return missing ? 0 : size;
@@ -68,8 +68,8 @@ std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
 
 /// Fails if another program uses the server's fixed port. That program would otherwise answer the server's health check
 /// and receive its traffic.
-result<void> check_fixed_port(const descriptor::server_plan& plan) {
-  const auto value_of = descriptor::properties_of(plan);
+result<void> check_fixed_port(const catalog::descriptor::server_plan& plan) {
+  const auto value_of = catalog::descriptor::properties_of(plan);
   const auto port = config::parse_integer(value_of("Muster.Service.Port"));
   if (value_of("Muster.NeedsFreePort") != "1" || !port || !is_taken_on_loopback(static_cast<std::uint16_t>(*port))) {
     return {};
@@ -96,7 +96,7 @@ class server_host::parts {
 
   const std::filesystem::path& data_directory() const { return node_.path; }
   const std::filesystem::path& output_directory() const { return output_dir_; }
-  const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
+  const std::vector<found_server>& found_servers() const { return found_servers_; }
   [[nodiscard]] const node_directory& files() const { return node_; }
   [[nodiscard]] process_tools tools() { return {launcher_, processes_.reaper(), accounts_}; }
 
@@ -125,15 +125,15 @@ class server_host::parts {
     sweeper_.reset();
   }
 
-  void perform(grid_node::host_action action) {
+  void perform(host_action action) {
     // A preflight check has its own queue, so that a hanging file system does not delay the server's signals.
-    const auto* check = std::get_if<grid_node::check_spawn>(&action.content);
+    const auto* check = std::get_if<check_spawn>(&action.content);
     const std::string queue = check != nullptr ? check_queue_of(*check->plan) : action.server;
     std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
     jobs_.post(queue, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
   }
 
-  void store(grid_node::adoption_record record) {
+  void store(adoption_record record) {
     const std::string server = record.server;
     if (!check_file_name(server)) return;
     jobs_.post(server, /*lane=*/"records",
@@ -158,7 +158,7 @@ class server_host::parts {
     if (!recorded) return fail(recorded.error());
     if (auto loaded = starts_.load(); !loaded) return loaded;
 
-    std::map<std::string, grid_node::found_server> by_id;
+    std::map<std::string, found_server> by_id;
     for (const std::string& id : *installed) {
       if (id != node_directory::reserved_id && node_.servers.open_child(id)) by_id.try_emplace(id);
     }
@@ -198,15 +198,15 @@ class server_host::parts {
   /// The processes that an earlier node process has started for the server. Fails with `not_found` if none is left.
   result<process_family> find_survivors(const std::string& server, const std::optional<process_record>& record,
                                         const std::vector<listed_process>& running) {
-    const process_family::description described{.mark = mark_for(node_.servers, server),
+    const process_family::description described{.tag = tag_for(node_.servers, server),
                                                 .deactivation_timeout_s = record ? record->deactivation_timeout_s : 0};
     const auto is_recorded = [&](const listed_process& listed) { return record && listed.id() == record->process; };
-    const auto is_marked = [&](const listed_process& listed) {
-      return described.mark != 0 && listed.mark == described.mark && listed.pid != ::getpid() &&
+    const auto is_tagged = [&](const listed_process& listed) {
+      return described.tag != 0 && listed.tag == described.tag && listed.pid != ::getpid() &&
              ::kill(listed.pid, 0) == 0;
     };
     auto first = std::ranges::find_if(running, is_recorded);
-    if (first == running.end()) first = std::ranges::find_if(running, is_marked);
+    if (first == running.end()) first = std::ranges::find_if(running, is_tagged);
     if (first == running.end()) return fail(errc::not_found, "the server '{}' has no process", server);
     auto opened = process::open(first->id());
     if (opened) return process_family{*std::move(opened), described, processes_.reaper(), is_recorded(*first)};
@@ -214,18 +214,18 @@ class server_host::parts {
     return find_survivors(server, record, list_processes());
   }
 
-  grid_node::action_done execute(const grid_node::host_action& action) {
-    const bool has_server = !std::holds_alternative<grid_node::store_drained>(action.content) &&
-                            !std::holds_alternative<grid_node::store_grid>(action.content) &&
-                            !std::holds_alternative<grid_node::store_plans>(action.content) &&
-                            !std::holds_alternative<grid_node::store_revocations>(action.content);
+  action_done execute(const host_action& action) {
+    const bool has_server = !std::holds_alternative<store_drained>(action.content) &&
+                            !std::holds_alternative<store_grid>(action.content) &&
+                            !std::holds_alternative<store_plans>(action.content) &&
+                            !std::holds_alternative<store_revocations>(action.content);
     auto outcome = has_server ? check_file_name(action.server) : result<void>{};
     if (action.server == node_directory::reserved_id) {
       outcome =
           fail(errc::invalid_argument, "the node reserves the id '{}'; give the server another id", action.server);
     }
-    grid_node::action_done done{.server = action.server, .ticket = action.ticket};
-    const overloaded carry_out{[&](const grid_node::spawn_process& content) {
+    action_done done{.server = action.server, .ticket = action.ticket};
+    const overloaded carry_out{[&](const spawn_process& content) {
                                  return start_process(action.server, content).transform([&](std::string warning) {
                                    done.warning = std::move(warning);
                                  });
@@ -234,27 +234,27 @@ class server_host::parts {
     if (outcome) outcome = std::visit(carry_out, action.content);
     if (!outcome) {
       done.failure = outcome.error();
-    } else if (std::holds_alternative<grid_node::spawn_process>(action.content) ||
-               std::holds_alternative<grid_node::note_registration>(action.content)) {
+    } else if (std::holds_alternative<spawn_process>(action.content) ||
+               std::holds_alternative<note_registration>(action.content)) {
       if (const auto* family = processes_.find(action.server)) done.pid = family->watched().pid();
       done.start = starts_.last_of(action.server);
     }
     return done;
   }
 
-  result<void> run(const std::string& server, const grid_node::install_server& action) const {
+  result<void> run(const std::string& server, const install_server& action) const {
     MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
     // Install the server even if its account is unusable, because an operator may still create the account before the
     // server is started.
     const auto user = accounts_.of(*action.plan);
     auto installed = files_.install(*action.plan, user.value_or(std::nullopt));
-    const auto traits = descriptor::read_program_traits(descriptor::properties_of(*action.plan));
+    const auto traits = catalog::descriptor::read_program_traits(catalog::descriptor::properties_of(*action.plan));
     if (!installed || traits.uses_ice || !traits.wakes_by_name) return installed;
     // Check an on-demand program now. Otherwise a wrong path or user would go unnoticed until the first caller.
     return user ? launcher_.check_paths(*action.plan, *user) : fail(user.error());
   }
 
-  result<void> run(const std::string& server, const grid_node::erase_data& action) {
+  result<void> run(const std::string& server, const erase_data& action) {
     if (sweeper_) sweeper_->note_removal(server);
     if (auto erased = files_.erase(server, action.service); !erased) return erased;
     queue_deletion(&server_files::empty_trash);
@@ -264,34 +264,34 @@ class server_host::parts {
     return node_.store_enabled(server, /*is_enabled=*/true);
   }
 
-  result<void> run(const std::string& server, const grid_node::store_enabled& action) const {
+  result<void> run(const std::string& server, const store_enabled& action) const {
     return node_.store_enabled(server, action.is_enabled);
   }
 
-  result<void> run(const std::string& /*server*/, const grid_node::store_drained& action) const {
+  result<void> run(const std::string& /*server*/, const store_drained& action) const {
     return node_.store_drained(action.is_drained);
   }
 
-  [[nodiscard]] result<void> run(const std::string& /*server*/, const grid_node::store_grid& action) const {
+  [[nodiscard]] result<void> run(const std::string& /*server*/, const store_grid& action) const {
     return node_.store_grid(action.content);
   }
 
-  [[nodiscard]] result<void> run(const std::string& /*server*/, const grid_node::store_plans& action) const {
+  [[nodiscard]] result<void> run(const std::string& /*server*/, const store_plans& action) const {
     return node_.store_plans(action.content);
   }
 
-  [[nodiscard]] result<void> run(const std::string& /*server*/, const grid_node::store_revocations& action) const {
+  [[nodiscard]] result<void> run(const std::string& /*server*/, const store_revocations& action) const {
     return node_.revocations_file().save(action.content);
   }
 
-  result<void> run(const std::string& server, const grid_node::signal_process& action) {
+  result<void> run(const std::string& server, const signal_process& action) {
     const auto number = signal_number(action.signal);
     if (!number) return fail(number.error());
     auto* family = processes_.find(server);
     return family != nullptr ? family->signal(*number, action.scope, action.asks_to_end) : result<void>{};
   }
 
-  result<void> run(const std::string& server, const grid_node::note_registration& action) {
+  result<void> run(const std::string& server, const note_registration& action) {
     auto* family = processes_.find(server);
     if (family == nullptr) return {};
     const pid_t old_pid = family->watched().pid();
@@ -300,7 +300,7 @@ class server_host::parts {
     return {};
   }
 
-  [[nodiscard]] result<void> run(const std::string& server, const grid_node::check_spawn& action) const {
+  [[nodiscard]] result<void> run(const std::string& server, const check_spawn& action) const {
     auto written = node_.check_writing();
     if (!written && (action.needs_room || written.error().code != errc::storage_full)) return written;
     const auto user = accounts_.of(*action.plan);
@@ -312,8 +312,8 @@ class server_host::parts {
   }
 
   /// Starts the server's process. Returns a warning about its environment file, or an empty string.
-  result<std::string> start_process(const std::string& server, const grid_node::spawn_process& action) {
-    const descriptor::server_plan& plan = *action.plan;
+  result<std::string> start_process(const std::string& server, const spawn_process& action) {
+    const catalog::descriptor::server_plan& plan = *action.plan;
     MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
     if (const auto* running = processes_.find(server)) {
       return fail(errc::conflict, "the server's previous process {} is still running", running->watched().pid());
@@ -324,18 +324,19 @@ class server_host::parts {
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return fail(prepared.error());
 
-    auto start = starts_.choose_ports(server, descriptor::read_program_traits(descriptor::properties_of(plan)));
+    auto start = starts_.choose_ports(
+        server, catalog::descriptor::read_program_traits(catalog::descriptor::properties_of(plan)));
     if (!start) return fail(start.error());
     start->error_offset = size_of_error_output(plan);
     starts_.store(server, *start);
     const auto filled_in = with_named_ports(start->port != 0 ? with_port(plan, start->port) : plan, start->more_ports);
 
-    const auto mark = mark_for(node_.servers, server);
+    const auto tag = tag_for(node_.servers, server);
     const auto protection = processes_.reaper().protect_new_child();
-    const auto child = launcher_.launch(filled_in, *user, files_.configuration_path(server), mark, action.deadline);
+    const auto child = launcher_.launch(filled_in, *user, files_.configuration_path(server), tag, action.deadline);
     if (!child) return fail(child.error());
     auto outcome = process::open(child->pid).and_then([&](process running) {
-      const process_family::description described{mark, failure_hint(plan, *child), plan.deactivation_timeout_s,
+      const process_family::description described{tag, failure_hint(plan, *child), plan.deactivation_timeout_s,
                                                   files_.configuration_path(server)};
       return processes_.add(server, {std::move(running), described, processes_.reaper()});
     });
@@ -348,8 +349,8 @@ class server_host::parts {
     return outcome.transform([&] { return child->warning; });
   }
 
-  std::string failure_hint(const descriptor::server_plan& plan, const spawned_process& child) const {
-    if (!descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice) return {};
+  std::string failure_hint(const catalog::descriptor::server_plan& plan, const spawned_process& child) const {
+    if (!catalog::descriptor::read_program_traits(catalog::descriptor::properties_of(plan)).uses_ice) return {};
     const std::string configuration = files_.configuration_path(plan.id);
     if (!child.can_read_configuration) return fmt::format(" (its user cannot read '{}')", configuration);
     if (configuration.find_first_of(",\"'") == std::string::npos) return {};
@@ -401,7 +402,7 @@ class server_host::parts {
   usage_meter meter_{node_};
   std::optional<output_limiter> limiter_;
   std::optional<output_sweeper> sweeper_;
-  std::vector<grid_node::found_server> found_servers_;
+  std::vector<found_server> found_servers_;
   process_table processes_;
   job_queues jobs_;
 };
@@ -426,21 +427,19 @@ server_host::~server_host() = default;
 
 const std::filesystem::path& server_host::data_directory() const { return parts_->data_directory(); }
 const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
-const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
+const std::vector<found_server>& server_host::found_servers() const { return parts_->found_servers(); }
 const node_directory& server_host::files() const { return parts_->files(); }
-grid_node::start_facts server_host::last_start_of(const std::string& server) const {
-  return parts_->starts().last_of(server);
-}
+start_facts server_host::last_start_of(const std::string& server) const { return parts_->starts().last_of(server); }
 process_tools server_host::tools() { return parts_->tools(); }
 
-void server_host::store(grid_node::adoption_record record) { parts_->store(std::move(record)); }
+void server_host::store(adoption_record record) { parts_->store(std::move(record)); }
 
 void server_host::after_queued(const std::string& server, std::function<void()> work) {
   parts_->after_queued(server, std::move(work));
 }
 
-void server_host::perform(grid_node::host_action action) { parts_->perform(std::move(action)); }
-void server_host::measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done) {
+void server_host::perform(host_action action) { parts_->perform(std::move(action)); }
+void server_host::measure(protocol::usage_report wanted, std::function<void(protocol::usage_report)> done) {
   after_queued("/usage", [&meter = parts_->meter(), wanted = std::move(wanted), done = std::move(done)] {
     done(meter.measure(wanted));
   });
@@ -450,4 +449,4 @@ void server_host::delete_old_data() { parts_->delete_old_data(); }
 
 void server_host::stop() { parts_->stop(); }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -12,7 +12,7 @@
 #include "muster/grid/node/processes/script_runner.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Performs the actions that a node daemon requests, such as installing or starting a server. The host owns the node's
 /// data directory and the processes of its servers. An idle host has two threads, plus one if it limits the size of
@@ -37,11 +37,11 @@ class server_host {
   /// never overlap, except for the result of `check_spawn`. Calls about different servers may overlap. A callback must
   /// not block.
   struct callbacks {
-    std::function<void(grid_node::action_done)> done;
+    std::function<void(action_done)> done;
     /// Reports that a server's process has exited. For a server in `found_servers`, it may be called before `open`
     /// returns.
-    std::function<void(grid_node::process_ended)> ended;
-    std::function<void(grid_node::process_replaced)> replaced{};
+    std::function<void(process_ended)> ended;
+    std::function<void(process_replaced)> replaced{};
     /// Optional. Reports that some data of removed servers could not be deleted. The deletion is retried after the next
     /// `erase_data` action, and after a restart.
     std::function<void(const error&)> trash_failed{};
@@ -66,24 +66,24 @@ class server_host {
   /// Returns an absolute path, or an empty one if no output directory is configured.
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
-  [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
+  [[nodiscard]] const std::vector<found_server>& found_servers() const;
   /// The node's data directory, which holds its state files.
   [[nodiscard]] const node_directory& files() const;
 
-  [[nodiscard]] grid_node::start_facts last_start_of(const std::string& server) const;
+  [[nodiscard]] start_facts last_start_of(const std::string& server) const;
 
   /// Returns the objects that other code needs to start processes. They stay valid until this object is destroyed.
   [[nodiscard]] process_tools tools();
 
   /// Queues the action and returns immediately.
-  void perform(grid_node::host_action action);
+  void perform(host_action action);
   /// Queues the write and returns immediately. No callback reports the result.
-  void store(grid_node::adoption_record record);
+  void store(adoption_record record);
   /// Calls `work` when all queued jobs of the server are done. `work` must not block.
   void after_queued(const std::string& server, std::function<void()> work);
 
   /// Measures the memory and CPU usage of the servers in `wanted`, and passes the result to `done`.
-  void measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done);
+  void measure(protocol::usage_report wanted, std::function<void(protocol::usage_report)> done);
 
   /// Queues the deletion of removed servers' data that has expired or must make room. Call it every few seconds.
   void delete_old_data();
@@ -99,4 +99,4 @@ class server_host {
   std::unique_ptr<parts> parts_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

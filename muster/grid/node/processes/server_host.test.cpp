@@ -15,7 +15,7 @@
 #include "muster/os/signals.hpp"
 #include "tests/support/sanitized.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 using ::testing::AllOf;
@@ -32,7 +32,7 @@ bool has_children() { return ::waitpid(-1, nullptr, WNOHANG) >= 0; }
 class hosted_process : public host_fixture {
  public:
   /// Runs the server until it ends. Returns its standard output, or the reason why it did not start.
-  std::string run(const descriptor::server_plan& plan) {
+  std::string run(const catalog::descriptor::server_plan& plan) {
     remove(logs / "s.out");
     if (const auto done = start(plan); done.failure) return done.failure->message;
     wait_for_end();
@@ -46,7 +46,7 @@ class hosted_process : public host_fixture {
     return run(plan);
   }
 
-  const descriptor::server_plan sleeper = shell("exec sleep 300");
+  const catalog::descriptor::server_plan sleeper = shell("exec sleep 300");
 };
 
 TEST_F(hosted_process, gets_its_configuration_environment_directory_and_output_files) {
@@ -71,9 +71,9 @@ TEST_F(hosted_process, has_its_executable_looked_up_in_the_path_of_its_own_envir
 }
 
 TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
-  const file_descriptor low_fd{::open("/dev/null", O_RDONLY)};
-  const file_descriptor high_fd{::fcntl(low_fd.get(), F_DUPFD, 200)};
-  ignore_write_signals();
+  const os::file_descriptor low_fd{::open("/dev/null", O_RDONLY)};
+  const os::file_descriptor high_fd{::fcntl(low_fd.get(), F_DUPFD, 200)};
+  os::ignore_write_signals();
   // `; true` keeps the shell from replacing itself with `ls`. Otherwise `$$` would be the pid of `ls`, and the list
   // would include the file descriptor with which `ls` reads the directory.
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
@@ -143,9 +143,9 @@ TEST_F(hosted_process, accepts_signals_by_name_or_number) {
     EXPECT_EQ(signal_and_wait(signal).cause, "signal SIGHUP");
   }
   for (const char* signal : {"", "SIG", "0", "-1", "999", "LOUD"}) {
-    EXPECT_THAT(perform("s", grid_node::signal_process{signal}), StartsWith("unknown signal"));
+    EXPECT_THAT(perform("s", signal_process{signal}), StartsWith("unknown signal"));
   }
-  EXPECT_EQ(perform("s", grid_node::signal_process{"TERM"}), "");
+  EXPECT_EQ(perform("s", signal_process{"TERM"}), "");
 }
 
 TEST_F(hosted_process, is_killed_together_with_the_program_that_it_wraps) {
@@ -181,7 +181,7 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
     // The forked process plays the node. It kills itself as soon as the first of its four spawn actions is done.
     host = server_host::open({data_dir, logs}, {[](const auto&) { ::kill(::getpid(), SIGKILL); }, {}}).value();
     for (const char* id : {"a", "b", "c", "d"}) {
-      post(id, grid_node::spawn_process{configured(shell("exec sleep 300", id))});
+      post(id, spawn_process{configured(shell("exec sleep 300", id))});
     }
     while (true) ::pause();
   }
@@ -190,7 +190,7 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   ASSERT_TRUE(has_children());
   // A forked server inherits the node's lock, and holds it until the server has recorded its pid in muster/processes.
   // Wait until all servers have done so.
-  ::flock(file_descriptor{::open((data_dir / "muster/lock").c_str(), O_RDONLY)}.get(), LOCK_EX);
+  ::flock(os::file_descriptor{::open((data_dir / "muster/lock").c_str(), O_RDONLY)}.get(), LOCK_EX);
   reopen();
   for (const auto& found : host->found_servers()) {
     if (found.pid != 0) signal_and_wait("KILL", found.id);
@@ -199,7 +199,7 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
 }
 
 TEST_F(hosted_process, is_not_started_by_a_job_that_has_missed_its_deadline) {
-  EXPECT_THAT(perform("s", grid_node::spawn_process{configured(sleeper), now()}), testing::HasSubstr("in time"));
+  EXPECT_THAT(perform("s", spawn_process{configured(sleeper), os::now()}), testing::HasSubstr("in time"));
   EXPECT_FALSE(has_children());
 }
 
@@ -228,8 +228,8 @@ TEST_F(hosted_process, leaves_no_files_threads_or_zombies_in_a_thousand_cycles) 
     std::map<std::string, std::uint64_t> tickets;
     for (int i = 0; i < servers_per_round; ++i) {
       const std::string id = std::to_string(i);
-      tickets[id] = post(id, grid_node::spawn_process{configured(shell("exec sleep 300", id))});
-      post(id, grid_node::signal_process{"TERM"});
+      tickets[id] = post(id, spawn_process{configured(shell("exec sleep 300", id))});
+      post(id, signal_process{"TERM"});
     }
     for (const auto& [id, ticket] : tickets) {
       ASSERT_GT(wait_for_action(ticket).pid, 0);
@@ -243,4 +243,4 @@ TEST_F(hosted_process, leaves_no_files_threads_or_zombies_in_a_thousand_cycles) 
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

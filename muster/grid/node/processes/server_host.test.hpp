@@ -17,7 +17,7 @@
 #include "tests/support/eventually.hpp"
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 inline std::string text_of(const std::filesystem::path& file) {
   std::stringstream text;
@@ -39,7 +39,7 @@ inline struct stat status_of(const std::filesystem::path& file) {
 /// A `server_host` on a scratch directory. Servers run as the test's user, or as `nobody` if the test runs as root.
 class host_fixture : public ::testing::Test {
  public:
-  using action = decltype(grid_node::host_action::content);
+  using action = decltype(host_action::content);
 
   host_fixture() {
     ::chmod(scratch.path().c_str(), 0755);
@@ -66,7 +66,7 @@ class host_fixture : public ::testing::Test {
     return last_ticket_;
   }
 
-  grid_node::action_done wait_for_action(std::uint64_t ticket) {
+  action_done wait_for_action(std::uint64_t ticket) {
     auto done = take_event(done_, ticket);
     if (done.pid != 0) ++pending_ends_[done.server];
     return done;
@@ -78,29 +78,29 @@ class host_fixture : public ::testing::Test {
   }
 
   /// Adds the properties that a node adds to a plan, such as Ice.StdOut.
-  grid_node::shared_plan configured(const descriptor::server_plan& plan) const {
-    return std::make_shared<descriptor::server_plan>(grid_node::configure(plan, {.output_directory = logs}));
+  shared_plan configured(const catalog::descriptor::server_plan& plan) const {
+    return std::make_shared<catalog::descriptor::server_plan>(configure(plan, {.output_directory = logs}));
   }
 
-  std::string install(const descriptor::server_plan& plan) {
-    return perform(plan.id, grid_node::install_server{configured(plan)});
+  std::string install(const catalog::descriptor::server_plan& plan) {
+    return perform(plan.id, install_server{configured(plan)});
   }
-  grid_node::action_done start(const descriptor::server_plan& plan) {
-    return wait_for_action(post(plan.id, grid_node::spawn_process{configured(plan)}));
+  action_done start(const catalog::descriptor::server_plan& plan) {
+    return wait_for_action(post(plan.id, spawn_process{configured(plan)}));
   }
 
-  grid_node::process_ended wait_for_end(const std::string& id = "s") {
+  process_ended wait_for_end(const std::string& id = "s") {
     --pending_ends_[id];
     return take_event(ended_, id);
   }
 
-  grid_node::process_ended signal_and_wait(const std::string& signal, const std::string& id = "s") {
-    EXPECT_EQ(perform(id, grid_node::signal_process{signal}), "");
+  process_ended signal_and_wait(const std::string& signal, const std::string& id = "s") {
+    EXPECT_EQ(perform(id, signal_process{signal}), "");
     return wait_for_end(id);
   }
 
   /// A server that runs a shell command, in which `$0` expands to the server's --Ice.Config option.
-  static descriptor::server_plan shell(const std::string& command, const std::string& id = "s") {
+  static catalog::descriptor::server_plan shell(const std::string& command, const std::string& id = "s") {
     return {.id = id, .executable = "sh", .options = {"-c", command}, .working_directory = "/", .communicators = {{}}};
   }
 
@@ -133,8 +133,8 @@ class host_fixture : public ::testing::Test {
   std::map<std::string, int> pending_ends_;  ///< by server: successful starts minus calls of `wait_for_end`
   std::mutex mutex_;
   std::condition_variable arrived_;
-  std::map<std::uint64_t, grid_node::action_done> done_;
-  std::map<std::string, grid_node::process_ended> ended_;
+  std::map<std::uint64_t, action_done> done_;
+  std::map<std::string, process_ended> ended_;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -18,27 +18,27 @@
 #include "muster/grid/node/processes/file_user_guard.hpp"
 #include "muster/grid/node/processes/output_journal.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The program that the `#!` line names. Empty if there is none, or if the file cannot be read.
 std::string interpreter_of(const std::filesystem::path& program) {
-  const file_descriptor file{::open(program.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+  const os::file_descriptor file{::open(program.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   std::array<char, 257> start{};  // Linux reads at most 256 bytes of a `#!` line
   if (!file || ::read(file.get(), start.data(), start.size() - 1) < 2 || start[0] != '#' || start[1] != '!') return {};
   const auto line = trim(&start[2], " \t");
   return std::string{line.substr(0, line.find_first_of(" \t\n"))};
 }
 
-file_descriptor copy_of(const file_descriptor& file) {
-  return file_descriptor{::fcntl(file.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1)};
+os::file_descriptor copy_of(const os::file_descriptor& file) {
+  return os::file_descriptor{::fcntl(file.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1)};
 }
 
 /// If `stream` is a terminal, returns a write-only descriptor for it. A shell opens the terminal for reading too, so a
 /// program that inherited `stream` could read what the operator types.
-file_descriptor without_input(int stream) {
+os::file_descriptor without_input(int stream) {
   if (::isatty(stream) != 1) return {};
-  return file_descriptor{::open(fmt::format("/proc/self/fd/{}", stream).c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
+  return os::file_descriptor{::open(fmt::format("/proc/self/fd/{}", stream).c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
 }
 
 }  // namespace
@@ -63,17 +63,18 @@ result<void> server_launcher::check_open_file_limit(std::size_t running_servers)
               running_servers, node_file_limit_);
 }
 
-result<file_descriptor> server_launcher::open_output(const descriptor::server_plan& plan, std::string_view property,
-                                                     const std::optional<account>& user) const {
-  if (settings_.output_directory.empty() || plan.communicators.empty()) return file_descriptor{};
-  const std::string_view path = grid_node::property_value(plan.communicators.front(), property);
+result<os::file_descriptor> server_launcher::open_output(const catalog::descriptor::server_plan& plan,
+                                                         std::string_view property,
+                                                         const std::optional<account>& user) const {
+  if (settings_.output_directory.empty() || plan.communicators.empty()) return os::file_descriptor{};
+  const std::string_view path = property_value(plan.communicators.front(), property);
   const std::string name = plan.id + (path.ends_with(".err") ? ".err" : ".out");
-  if (path != fmt::format("{}/{}", settings_.output_directory, name)) return file_descriptor{};
+  if (path != fmt::format("{}/{}", settings_.output_directory, name)) return os::file_descriptor{};
 
   // Reopen the directory at each start, because an operator may have moved it.
   const auto logs = directory::open_or_make(settings_.output_directory);
   if (!logs) return fail(logs.error());
-  file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
+  os::file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
   // Do not fail for a symbolic link (ELOOP) or a pipe (ENXIO), because the server opens such a file itself. Also
   // tolerate a full disk, which need not stop a server that does not use Ice.
   if (!out && errno != ELOOP && errno != ENXIO && errno != ENOSPC && errno != EDQUOT) {
@@ -83,7 +84,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   // to another user's file, whose owner must not be changed below.
   struct stat status{};
   if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
-    return file_descriptor{};
+    return os::file_descriptor{};
   }
   ::fcntl(out.get(), F_SETFL, O_APPEND);  // clears the O_NONBLOCK that `open_file` sets
   // Inside the server, Ice opens the file again as the server's user, so that user must own the file.
@@ -93,9 +94,9 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   return out;
 }
 
-result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
-                                                const std::string& configuration, std::uint64_t mark,
-                                                instant deadline) const {
+result<spawned_process> server_launcher::launch(const catalog::descriptor::server_plan& plan,
+                                                const std::optional<account>& user, const std::string& configuration,
+                                                std::uint64_t tag, instant deadline) const {
   if (plan.executable.empty()) {
     return fail(errc::invalid_argument, "the server's descriptor names no executable; set its `exe` attribute");
   }
@@ -107,14 +108,14 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
   if (!errors) return fail(errors.error());
 
   std::vector<std::string> arguments{plan.executable};
-  const bool uses_ice = descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+  const bool uses_ice = catalog::descriptor::read_program_traits(catalog::descriptor::properties_of(plan)).uses_ice;
   if (uses_ice) {
     std::ranges::remove_copy(plan.options, std::back_inserter(arguments), "");
-    arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
+    arguments.push_back("--Ice.Config=" + escaped_value(configuration));
   } else {
     arguments.append_range(plan.options);
     // If stdout and stderr go to the same file, they share one pipe. Two pipes would lose the order of the lines.
-    const auto value_of = descriptor::properties_of(plan);
+    const auto value_of = catalog::descriptor::properties_of(plan);
     const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");
     // Write the combined log (the journal) only if `open_output` has opened the file, which proves that the path is in
     // the output directory.
@@ -137,7 +138,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .standard_output = *output ? *std::move(output) : without_input(STDOUT_FILENO),
       .standard_error = *errors ? *std::move(errors) : without_input(STDERR_FILENO),
       .open_files = server_file_limit_,
-      .mark = mark,
+      .tag = tag,
       .configuration = configuration,
       .deadline = deadline,
   });
@@ -146,12 +147,14 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
 }
 
 result<spawned_process> server_launcher::launch_command(const std::vector<std::string>& command,
-                                                        const std::optional<account>& user, file_descriptor output,
+                                                        const std::optional<account>& user, os::file_descriptor output,
                                                         instant deadline) const {
   const auto variables = environment_of_program(user, "/");
   ::fchmod(output.get(), DEFFILEMODE);  // let the command open /dev/stderr under any user
   auto errors = copy_of(output);
-  if (!errors) return fail(errc::limit_exceeded, "cannot set up the command's error output: {}", system_message(errno));
+  if (!errors) {
+    return fail(errc::limit_exceeded, "cannot set up the command's error output: {}", os::system_message(errno));
+  }
   return spawn({
       .paths = variables.paths_for(command.front()),
       .arguments = command,
@@ -166,12 +169,12 @@ result<spawned_process> server_launcher::launch_command(const std::vector<std::s
   });
 }
 
-result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
+result<void> server_launcher::check_paths(const catalog::descriptor::server_plan& plan,
                                           const std::optional<account>& user) const {
   const auto from_file = read_environment_file(plan, user, settings_.environment_folder);
   if (!from_file) return fail(from_file.error());
   using enum environment::values;
-  const bool uses_ice = descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+  const bool uses_ice = catalog::descriptor::read_program_traits(catalog::descriptor::properties_of(plan)).uses_ice;
   const auto paths = inherited_by(user)
                          .with_changes(from_file->variables, literal)
                          .with_changes(plan.environment, uses_ice ? expanded : literal)
@@ -183,7 +186,7 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
   struct stat status{};
   if (::stat((folder / ".").c_str(), &status) != 0) {
     return fail(errc::unavailable, "cannot change to the working directory '{}'{}: {}", folder.string(), as_user,
-                system_message(errno));
+                os::system_message(errno));
   }
   int reason = ENOENT;
   for (const auto& path : paths) {
@@ -194,14 +197,14 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
       if (interpreter.empty() || ::faccessat(AT_FDCWD, (folder / interpreter).c_str(), X_OK, AT_EACCESS) == 0) {
         return {};
       }
-      const auto why = interpreter.ends_with('\r') ? "the script has CR LF line ends" : system_message(errno);
+      const auto why = interpreter.ends_with('\r') ? "the script has CR LF line ends" : os::system_message(errno);
       return fail(errc::unavailable, "cannot execute '{}'{} with its interpreter '{}': {}", plan.executable, as_user,
                   printable(interpreter), why);
     } else {
       reason = EACCES;
     }
   }
-  return fail(errc::unavailable, "cannot execute '{}'{}: {}", plan.executable, as_user, system_message(reason));
+  return fail(errc::unavailable, "cannot execute '{}'{}: {}", plan.executable, as_user, os::system_message(reason));
 }
 
 environment server_launcher::inherited_by(const std::optional<account>& user) const {
@@ -219,4 +222,4 @@ environment server_launcher::environment_of_program(const std::optional<account>
   return out.with_changes(std::vector<std::string>{"PWD=" + working_directory, "OLDPWD"}, environment::values::literal);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

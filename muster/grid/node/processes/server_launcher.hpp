@@ -14,7 +14,7 @@
 #include "muster/grid/node/processes/output_copier.hpp"
 #include "muster/grid/node/processes/spawn.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Starts a server's process from its `server_plan`, and sets up its arguments, environment, Unix groups and output
 /// files. Any thread may call the launcher.
@@ -36,17 +36,18 @@ class server_launcher {
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
-  /// Starts the server's process. `configuration` is the path for --Ice.Config. `mark` is the number that tags the
-  /// server's processes (process_mark.hpp). No process starts after `deadline`.
-  [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
-                                               const std::string& configuration, std::uint64_t mark,
-                                               instant deadline) const;
+  /// Starts the server's process. `configuration` is the path for --Ice.Config. `tag` is the number that tags the
+  /// server's processes (process_tag.hpp). No process starts after `deadline`.
+  [[nodiscard]] result<spawned_process> launch(const catalog::descriptor::server_plan& plan,
+                                               const std::optional<account>& user, const std::string& configuration,
+                                               std::uint64_t tag, instant deadline) const;
   /// Starts a command in `/`, with the environment of a non-Ice program. Its stdout and stderr go to the pipe `output`.
   [[nodiscard]] result<spawned_process> launch_command(const std::vector<std::string>& command,
-                                                       const std::optional<account>& user, file_descriptor output,
+                                                       const std::optional<account>& user, os::file_descriptor output,
                                                        instant deadline) const;
   /// Fails if the user cannot access the program, the working directory or the environment file. Starts nothing.
-  [[nodiscard]] result<void> check_paths(const descriptor::server_plan& plan, const std::optional<account>& user) const;
+  [[nodiscard]] result<void> check_paths(const catalog::descriptor::server_plan& plan,
+                                         const std::optional<account>& user) const;
   /// Waits until all output that the programs have written so far has reached their files.
   void flush_output() const { copier_.flush(); }
 
@@ -61,8 +62,9 @@ class server_launcher {
   /// output from before Ice starts goes there, such as the dynamic loader's errors.
   /// The function opens only `<server id>.out` and `<server id>.err` in the output directory. For any other file it
   /// returns an empty `file_descriptor`, and the server opens the file with its own rights.
-  [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
-                                                    const std::optional<account>& user) const;
+  [[nodiscard]] result<os::file_descriptor> open_output(const catalog::descriptor::server_plan& plan,
+                                                        std::string_view property,
+                                                        const std::optional<account>& user) const;
 
   const options settings_;
   const environment environment_{environment::inherited().with_agent(settings_.agent_url)};
@@ -71,4 +73,4 @@ class server_launcher {
   rlim_t node_file_limit_{};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -5,7 +5,7 @@
 
 #include "muster/config/number_text.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 result<int> signal_number(std::string_view text) {
   if (const auto number = config::parse_integer(text); number && *number > 0 && *number < NSIG) {
@@ -25,4 +25,4 @@ std::string signal_name(int number) {
   return name == nullptr ? std::to_string(number) : fmt::format("SIG{}", name);
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

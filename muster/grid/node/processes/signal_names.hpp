@@ -5,7 +5,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Parses "SIGTERM", "TERM" or "15". Fails with `invalid_argument` if there is no such signal.
 [[nodiscard]] result<int> signal_number(std::string_view text);
@@ -13,4 +13,4 @@ namespace muster::os {
 /// Returns a name such as "SIGTERM", or the number if the signal has no name.
 [[nodiscard]] std::string signal_name(int number);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

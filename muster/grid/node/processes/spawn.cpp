@@ -19,7 +19,7 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 enum class spawn_step { streams, user, working_directory, configuration, execute };
@@ -61,7 +61,7 @@ class child_setup {
   [[noreturn, gnu::noinline]] void run() const {
     if (request_.deadline != instant_never) die_at_deadline();
     leave_terminal_and_group();
-    if (const rlimit mark{request_.mark, RLIM_INFINITY}; request_.mark != 0) ::setrlimit(RLIMIT_LOCKS, &mark);
+    if (const rlimit tag{request_.tag, RLIM_INFINITY}; request_.tag != 0) ::setrlimit(RLIMIT_LOCKS, &tag);
     if (!redirect_output()) give_up(spawn_step::streams);
     // Close stdin first, because the next two steps each open a file, and the parent may have had no descriptor left.
     ::syscall(SYS_close, STDIN_FILENO);
@@ -106,7 +106,7 @@ class child_setup {
   }
 
   bool redirect_output() const {
-    const auto redirect = [](int stream, const file_descriptor& to) {
+    const auto redirect = [](int stream, const os::file_descriptor& to) {
       return !to || ::syscall(SYS_dup3, to.get(), stream, 0) == stream;
     };
     return redirect(STDOUT_FILENO, request_.standard_output) && redirect(STDERR_FILENO, request_.standard_error);
@@ -197,15 +197,15 @@ std::string describe_step(spawn_step step, const spawn_request& request) {
 
 result<spawned_process> spawn(const spawn_request& request) {
   const auto create_error = [] {
-    return fail(errc::limit_exceeded, "cannot create a process: {}", system_message(errno));
+    return fail(errc::limit_exceeded, "cannot create a process: {}", os::system_message(errno));
   };
   std::array<int, 2> pipe_fds{};
   if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) return create_error();
-  const file_descriptor read_end{pipe_fds[0]};
-  file_descriptor write_end{pipe_fds[1]};
+  const os::file_descriptor read_end{pipe_fds[0]};
+  os::file_descriptor write_end{pipe_fds[1]};
 
   const child_setup child{request, write_end.get()};
-  const scoped_signal_block no_handler_runs_in_the_child{all_signals()};
+  const os::scoped_signal_block no_handler_runs_in_the_child{os::all_signals()};
   const core_dump_guard core_dumps;
   spawned_process out{.pid = child.start()};
   if (out.pid < 0) return create_error();
@@ -215,11 +215,11 @@ result<spawned_process> spawn(const spawn_request& request) {
     if (failed.step != spawn_step::configuration) {
       ::waitpid(out.pid, nullptr, 0);
       return fail(errc::unavailable, "cannot {}: {}", describe_step(failed.step, request),
-                  system_message(failed.errno_value));
+                  os::system_message(failed.errno_value));
     }
     out.can_read_configuration = false;
   }
-  if (now() < request.deadline) return out;
+  if (os::now() < request.deadline) return out;
   // The timer may have killed the child, or the exec may have succeeded just in time. Make the outcome certain.
   for (const pid_t target : {out.pid, -out.pid}) ::kill(target, SIGKILL);
   ::waitpid(out.pid, nullptr, 0);
@@ -227,4 +227,4 @@ result<spawned_process> spawn(const spawn_request& request) {
               request.arguments.front());
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

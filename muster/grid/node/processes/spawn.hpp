@@ -13,7 +13,7 @@
 #include "muster/grid/node/processes/account.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// Describes a new process completely, so that the child has nothing to look up or allocate.
 struct spawn_request {
@@ -22,14 +22,14 @@ struct spawn_request {
   std::vector<std::string> variables{};  ///< `NAME=value`
   std::string working_directory{};       ///< if empty, it is inherited from this process
   std::optional<account> user{};
-  std::vector<gid_t> groups{};        ///< the supplementary groups; used only if `user` is set
-  file_descriptor standard_output{};  ///< if not open, it is inherited from this process
-  file_descriptor standard_error{};   ///< if not open, it is inherited from this process
-  rlimit open_files{};                ///< the child's RLIMIT_NOFILE
-  /// The number that ties the process to its server (see process_mark.hpp), or 0. The child inherits the node daemon's
-  /// lock on the data directory, and holds it until it has its mark. So even if the daemon is killed during `spawn`,
+  std::vector<gid_t> groups{};            ///< the supplementary groups; used only if `user` is set
+  os::file_descriptor standard_output{};  ///< if not open, it is inherited from this process
+  os::file_descriptor standard_error{};   ///< if not open, it is inherited from this process
+  rlimit open_files{};                    ///< the child's RLIMIT_NOFILE
+  /// The number that ties the process to its server (see process_tag.hpp), or 0. The child inherits the node daemon's
+  /// lock on the data directory, and holds it until it has its tag. So even if the daemon is killed during `spawn`,
   /// the next daemon finds the child.
-  std::uint64_t mark{};
+  std::uint64_t tag{};
   std::string configuration{};      ///< path of the configuration file; the child tests whether it can read the file
   instant deadline{instant_never};  ///< the program does not start after this time, even if this process has exited
 };
@@ -47,4 +47,4 @@ struct spawned_process {
 /// `spawn`. Some file systems keep even a killed child waiting, so the call can outlast its deadline.
 [[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -10,7 +10,7 @@
 
 #include "muster/os/native_address.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 namespace {
 
 /// The range from which the node chooses ports. It is below both the ephemeral ports and Kubernetes' NodePort range.
@@ -18,8 +18,8 @@ constexpr std::size_t first_chosen_port = 20'000;
 constexpr std::size_t chosen_ports = 10'000;
 
 bool can_bind(const std::string& host, std::uint16_t port) {
-  const auto address = native_address::parse(host, port).value();
-  const file_descriptor socket{::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const auto address = os::native_address::parse(host, port).value();
+  const os::file_descriptor socket{::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0)};
   if (!socket) return errno == EAFNOSUPPORT;
   // Set SO_REUSEADDR, so that this test fails only if the program itself could not bind the port again. Connections in
   // TIME_WAIT block a port for a minute, unless both the old and the new socket have that option.
@@ -40,24 +40,25 @@ result<void> start_records::load() {
   for (const auto& server : *servers) {
     const auto text = record_dir_.read(server, /*bytes_max=*/2048);
     if (!text) return fail(text.error());
-    grid_node::start_facts facts;
+    start_facts facts;
     std::istringstream line{text->substr(0, text->find('\n'))};
     if (!(line >> facts.port >> facts.error_offset)) continue;
     for (std::string name; line >> name;) line >> facts.more_ports[name];
+    const mutex_guard lock{mutex_};
     by_server_[server] = facts;
   }
   return {};
 }
 
-grid_node::start_facts start_records::last_of(const std::string& server) const {
-  const std::lock_guard lock{mutex_};
+start_facts start_records::last_of(const std::string& server) const {
+  const mutex_guard lock{mutex_};
   const auto found = by_server_.find(server);
-  return found != by_server_.end() ? found->second : grid_node::start_facts{};
+  return found != by_server_.end() ? found->second : start_facts{};
 }
 
-result<grid_node::start_facts> start_records::choose_ports(const std::string& server,
-                                                           const descriptor::program_traits& wanted) {
-  const std::lock_guard lock{mutex_};
+result<start_facts> start_records::choose_ports(const std::string& server,
+                                                const catalog::descriptor::program_traits& wanted) {
+  const mutex_guard lock{mutex_};
   auto& own = by_server_[server];
   if (!wanted.has_chosen_port) own.port = 0;
   std::erase_if(own.more_ports, [&](const auto& named) { return !wanted.more_ports.contains(named.first); });
@@ -87,10 +88,10 @@ result<void> start_records::renew(const std::string& server, std::uint16_t& own)
               first_chosen_port, first_chosen_port + chosen_ports - 1);
 }
 
-void start_records::store(const std::string& server, const grid_node::start_facts& facts) {
-  if (facts == grid_node::start_facts{}) {
+void start_records::store(const std::string& server, const start_facts& facts) {
+  if (facts == start_facts{}) {
     ::unlinkat(record_dir_.fd(), server.c_str(), 0);
-    const std::lock_guard lock{mutex_};
+    const mutex_guard lock{mutex_};
     by_server_.erase(server);
     return;
   }
@@ -100,8 +101,8 @@ void start_records::store(const std::string& server, const grid_node::start_fact
   const auto record = record_dir_.open_file(server, O_WRONLY | O_CREAT);
   // The file is not truncated, so a full disk cannot lose the record. Old bytes after the line break are ignored.
   if (record) std::ignore = ::write(record.get(), text.data(), text.size());
-  const std::lock_guard lock{mutex_};
+  const mutex_guard lock{mutex_};
   by_server_[server] = facts;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

@@ -4,10 +4,10 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 result<envelope::opened> state_file::read() const {
-  const auto file = read_file(path, state_file_bytes_max);
+  const auto file = os::read_file(path, state_file_bytes_max);
   if (!file) return fail(file.error());
   auto found = envelope::open(*file, bare_form);
   if (!found) return fail(found.error().code, "cannot use '{}': {}", path.string(), found.error().message);
@@ -26,8 +26,10 @@ result<envelope::opened> state_file::load(event_log& log) const {
   return envelope::opened{};
 }
 
-result<void> state_file::save(byte_view content) const { return save_file(path, envelope::seal(database(), content)); }
+result<void> state_file::save(byte_view content) const {
+  return os::save_file(path, envelope::seal(database(), content));
+}
 
 void state_file::remove() const { ::unlink(path.c_str()); }
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

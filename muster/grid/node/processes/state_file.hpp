@@ -6,7 +6,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/node/protocol/envelope.hpp"
 
-namespace muster::os {
+namespace muster::grid::node::processes {
 
 /// A small file in which a node, an agent or a replica keeps state, with a header and a checksum (see envelope.hpp).
 /// Only one thread may save at a time.
@@ -30,4 +30,4 @@ struct state_file {
 
 inline constexpr std::size_t state_file_bytes_max = std::size_t{1} << 30U;
 
-}  // namespace muster::os
+}  // namespace muster::grid::node::processes

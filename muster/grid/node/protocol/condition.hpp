@@ -8,7 +8,7 @@
 
 /// What operators need to know about a node and its servers, beyond their state. The order of the members defines the
 /// wire format. Times are those of the node's wall clock, and only shown to people.
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
 
@@ -113,4 +113,4 @@ struct server_usage {
   friend bool operator==(const server_usage&, const server_usage&) = default;
 };
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

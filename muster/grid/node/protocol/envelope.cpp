@@ -7,7 +7,7 @@
 
 #include "muster/base/codec.hpp"
 
-namespace muster::envelope {
+namespace muster::grid::node::envelope {
 namespace {
 
 /// The first bytes of a state file. They distinguish it from an old file without a header: no such file begins with
@@ -61,4 +61,4 @@ result<opened> open(byte_view file, bare_form form) {
   return opened{database, {content.begin(), content.end()}};
 }
 
-}  // namespace muster::envelope
+}  // namespace muster::grid::node::envelope

@@ -8,7 +8,7 @@
 
 /// The *envelope* is the common layout of all small state files: a format number, a database's id, the content and a
 /// checksum. See docs/reference/formats.md.
-namespace muster::envelope {
+namespace muster::grid::node::envelope {
 
 /// The format version of the state files. Raise it when any file changes so that the previous release cannot read it.
 /// The trial run before a reload uses it to decide whether the new program can read the files.
@@ -31,4 +31,4 @@ struct opened {
 /// for an intact file of a later format. The caller must prefix the error message with the file's name.
 [[nodiscard]] result<opened> open(byte_view file, bare_form form = bare_form::binary);
 
-}  // namespace muster::envelope
+}  // namespace muster::grid::node::envelope

@@ -4,7 +4,7 @@
 
 #include "tests/support/golden.hpp"
 
-namespace muster::envelope {
+namespace muster::grid::node::envelope {
 namespace {
 
 bytes sample() { return seal(uuid{{7}}, bytes{'a', '\n'}); }
@@ -59,4 +59,4 @@ TEST(a_bare_file, opens_only_in_the_form_that_a_release_gave_it) {
 }
 
 }  // namespace
-}  // namespace muster::envelope
+}  // namespace muster::grid::node::envelope

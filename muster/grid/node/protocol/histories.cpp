@@ -2,9 +2,9 @@
 
 #include <utility>
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
-std::vector<term_start> terms_of(const replication::history& history) {
+std::vector<term_start> terms_of(const lineage::history& history) {
   std::vector<term_start> out;
   for (const auto& [term, first] : history.terms.steps()) {
     out.push_back(
@@ -13,19 +13,19 @@ std::vector<term_start> terms_of(const replication::history& history) {
   return out;
 }
 
-replication::history to_history(const uuid& database, const known_history& known) {
-  replication::history out;
-  std::vector<replication::lineage_step> steps;
+lineage::history to_history(const uuid& database, const known_history& known) {
+  lineage::history out;
+  std::vector<lineage::lineage_step> steps;
   for (const auto& term : known.terms) {
-    steps.push_back({{term.number, term.id}, replication::serial{term.first_serial}});
+    steps.push_back({{term.number, term.id}, lineage::serial{term.first_serial}});
     if (term.is_replicated) out.replicated = steps.back().first;
   }
-  auto terms = replication::lineage::from_steps(std::move(steps));
+  auto terms = lineage::lineage::from_steps(std::move(steps));
   if (!terms || terms->empty()) return {};
   out.database = database;
   out.terms = *std::move(terms);
-  out.last = replication::serial{known.serial};
+  out.last = lineage::serial{known.serial};
   return out;
 }
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

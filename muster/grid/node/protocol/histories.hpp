@@ -6,12 +6,12 @@
 #include "muster/grid/node/protocol/messages.hpp"
 
 /// Converts between the history of a replica and the form in which nodes know it.
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
-[[nodiscard]] std::vector<term_start> terms_of(const replication::history& history);
+[[nodiscard]] std::vector<term_start> terms_of(const lineage::history& history);
 
 /// Converts a node's record of terms to a replica's `history`. The result is empty if the terms are out of order, or
 /// missing, as they are from releases before 0.4.0.
-[[nodiscard]] replication::history to_history(const uuid& database, const known_history& known);
+[[nodiscard]] lineage::history to_history(const uuid& database, const known_history& known);
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

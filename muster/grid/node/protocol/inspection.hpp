@@ -16,7 +16,7 @@
 /// An *inspection* is an administrator's request to one process: a server, a node or a replica. The request calls a
 /// facet of the process's `Ice.Admin` object, or reads one of the process's files. The order of the struct members and
 /// variant alternatives in this file defines the wire format.
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 /// The timeout of a call to an admin facet. It is long, because the call may start an IceBox service.
 inline constexpr std::chrono::seconds facet_call_timeout{60};
@@ -28,7 +28,7 @@ struct facet_call {
   std::string facet{};
   std::string operation{};
   call_mode mode{call_mode::normal};
-  std::vector<descriptor::property> context{};
+  std::vector<catalog::descriptor::property> context{};
   bytes parameters{};  ///< an Ice encapsulation
 };
 
@@ -81,4 +81,4 @@ using inspection_result = std::variant<std::monostate, facet_reply, file_chunk>;
 /// block.
 using inspection_done = std::function<void(const result<inspection_result>&)>;
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

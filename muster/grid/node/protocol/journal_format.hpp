@@ -7,7 +7,7 @@
 /// A program's journal has lines such as `2026-01-31T14:30:00.000Z stderr no database`. The time and the stream are the
 /// line's *lead*. If the other stream interrupts a line, `journal_break` replaces the line feed, and the rest of the
 /// line gets its own lead, which ends with `+`. So the journal has as many line feeds as the program has written.
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 inline constexpr char journal_break = '\x1e';
 inline constexpr std::size_t journal_lead_bytes = std::string_view{"2026-01-31T14:30:00.000Z stderr "}.size();
@@ -29,4 +29,4 @@ struct journal_lead {
   return journal_lead{text.substr(0, time_bytes), middle.substr(2), last == '+'};
 }
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

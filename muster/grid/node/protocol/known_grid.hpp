@@ -9,7 +9,7 @@
 #include "muster/base/uuid.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 /// When the node's servers have last changed.
 struct server_history {
@@ -53,4 +53,4 @@ struct known_grid {
   friend bool operator==(const known_grid&, const known_grid&) = default;
 };
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

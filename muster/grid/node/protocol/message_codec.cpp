@@ -11,7 +11,7 @@
 #include "muster/grid/node/protocol/envelope.hpp"
 #include "muster/grid/node/protocol/peer_texts.hpp"
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 namespace {
 
 /// Precedes the warnings and the exits in a `report`.
@@ -83,7 +83,9 @@ class message_reader : public record_reader<message_reader> {
   // The second argument of `get_enum` is the highest valid enumerator.
   void get(errc& code) { code = get_enum(in_, errc::unsupported); }
   void get(server_state& state) { state = get_enum(in_, server_state::destroyed); }
-  void get(descriptor::activation_mode& mode) { mode = get_enum(in_, descriptor::activation_mode::session); }
+  void get(catalog::descriptor::activation_mode& mode) {
+    mode = get_enum(in_, catalog::descriptor::activation_mode::session);
+  }
   void get(server_fault& fault) { fault = get_enum(in_, server_fault::keeps_crashing); }
   void get(call_mode& mode) { mode = get_enum(in_, call_mode::idempotent); }
   void get(file_kind& kind) { kind = get_enum(in_, file_kind::log); }
@@ -200,7 +202,7 @@ result<running_server> decode_running_server(byte_view input) { return read_stor
 bytes encode_known_grid(const known_grid& grid) { return envelope::seal(grid.database, write_message(grid)); }
 result<known_grid> decode_known_grid(byte_view input) { return read_stored_record<known_grid>(input); }
 
-std::uint64_t fingerprint_of(const descriptor::server_plan& plan) {
+std::uint64_t fingerprint_of(const catalog::descriptor::server_plan& plan) {
   const auto encoded = write_message(plan);
   return XXH3_64bits(encoded.data(), encoded.size());
 }
@@ -208,4 +210,4 @@ std::uint64_t fingerprint_of(const descriptor::server_plan& plan) {
 bytes encode_stored_plans(const stored_plans& plans) { return envelope::seal(plans.database, write_message(plans)); }
 result<stored_plans> decode_stored_plans(byte_view input) { return read_stored_record<stored_plans>(input); }
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

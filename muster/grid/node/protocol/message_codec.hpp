@@ -7,9 +7,16 @@
 #include "muster/grid/node/protocol/running_server.hpp"
 #include "muster/grid/node/protocol/stored_plans.hpp"
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
-/// Encodes a message. The format is in docs/internals/protocols/nodes.md.
+/// Encodes a message. tests/golden/nodes-*.hex have an example of each.
+///
+///     a message, or a request's command    its index in its `std::variant` (one byte), then its members in order
+///     integer, duration, float             unsigned LEB128; a duration in nanoseconds, and a float as its bits
+///     boolean, enumerator                  one byte
+///     string, proxy, sequence              the size as LEB128, then the content; a proxy is in Ice's encoding 1.1
+///     optional                             a boolean, then the value if there is one
+///     uuid                                 16 bytes
 [[nodiscard]] bytes encode(const to_replica& message);
 [[nodiscard]] bytes encode(const to_node& message);
 
@@ -32,6 +39,6 @@ namespace muster::node_protocol {
 [[nodiscard]] result<stored_plans> decode_stored_plans(byte_view input);
 
 /// A hash of the plan. Nodes store it, so it must be the same in all releases.
-[[nodiscard]] std::uint64_t fingerprint_of(const descriptor::server_plan& plan);
+[[nodiscard]] std::uint64_t fingerprint_of(const catalog::descriptor::server_plan& plan);
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

@@ -7,7 +7,7 @@
 #include "muster/grid/node/protocol/envelope.hpp"
 #include "tests/support/golden.hpp"
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 namespace {
 
 using namespace std::chrono_literals;
@@ -29,23 +29,23 @@ std::map<std::string, to_replica> messages_to_replica() {
 
 std::map<std::string, to_node> messages_to_node() {
   const replica_status status{/*is_master=*/true, sample_position, {{"Master", proxy}}};
-  const descriptor::server_plan plan{.id = "s",
-                                     .application = "app",
-                                     .executable = "exe",
-                                     .options = {"-o"},
-                                     .environment = {"A=b"},
-                                     .working_directory = "/pwd",
-                                     .user = "user",
-                                     .activation = descriptor::activation_mode::always,
-                                     .activation_timeout_s = 10,
-                                     .deactivation_timeout_s = 20,
-                                     .ice_version = 30603,
-                                     .registers_process = true,
-                                     .adapters = {{"a", "A", "group", /*has_server_lifetime=*/false}},
-                                     .communicators = {{"service", {{"P", "v"}}}},
-                                     .databases = {{"db", {{"Q", "w"}}}},
-                                     .logs = {"log"},
-                                     .allocation = 9};
+  const catalog::descriptor::server_plan plan{.id = "s",
+                                              .application = "app",
+                                              .executable = "exe",
+                                              .options = {"-o"},
+                                              .environment = {"A=b"},
+                                              .working_directory = "/pwd",
+                                              .user = "user",
+                                              .activation = catalog::descriptor::activation_mode::always,
+                                              .activation_timeout_s = 10,
+                                              .deactivation_timeout_s = 20,
+                                              .ice_version = 30603,
+                                              .registers_process = true,
+                                              .adapters = {{"a", "A", "group", /*has_server_lifetime=*/false}},
+                                              .communicators = {{"service", {{"P", "v"}}}},
+                                              .databases = {{"db", {{"Q", "w"}}}},
+                                              .logs = {"log"},
+                                              .allocation = 9};
   return {{"refusal", refusal{{errc::already_exists, "taken"}}},
           {"welcome", welcome{/*version=*/1, "Master", 30s, status}},
           {"replica_status", status},
@@ -132,10 +132,10 @@ TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
 
 TEST(wire, version_5_appends_ports_to_a_report) { expect_golden_start("nodes-5", {{{.id = "s", .port = {300}}}}); }
 
-TEST(wire, version_6_adds_the_member_list_and_the_complaint) {
+TEST(wire, version_6_adds_the_member_list_and_the_problem_report) {
   expect_golden_bytes<to_node>("nodes-6", {{"member_list", member_list{{{{"a"}}}}}}, decode_to_node);
   expect_golden_bytes<to_node>("nodes-6", {{"server_notice", server_notice{{{}}, {"s"}}}}, decode_to_node);
-  expect_golden_bytes<to_replica>("nodes-6", {{"complaint", complaint{"t"}}}, decode_to_replica);
+  expect_golden_bytes<to_replica>("nodes-6", {{"complaint", problem_report{"t"}}}, decode_to_replica);
 }
 
 TEST(wire, version_6_appends_the_terms_to_a_status) {
@@ -204,6 +204,10 @@ TEST(wire, version_10_adds_the_unreached_replicas) {
   expect_golden_bytes<to_replica>("nodes-10", {{"unreached_replicas", sent}}, decode_to_replica);
 }
 
+TEST(wire, version_10_adds_the_log_notice) {
+  expect_golden_bytes<to_replica>("nodes-10-logs", {{"log_notice", log_notice{"s"}}}, decode_to_replica);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},
@@ -248,4 +252,4 @@ TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {
 }
 
 }  // namespace
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

@@ -22,11 +22,12 @@
 
 /// The messages between a node and a replica; see docs/internals/protocols/nodes.md. The order of the struct members
 /// and variant alternatives in this file defines the wire format.
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 /// The versions of the protocol in which this release holds a session.
 inline constexpr std::uint32_t version_oldest = 9;
 inline constexpr std::uint32_t version_with_unreached = 10;
+inline constexpr std::uint32_t version_with_log_notice = 10;
 inline constexpr std::uint32_t version_newest = 10;
 /// The releases that speak only versions before `version_oldest`, for `old_peer_refusal`.
 inline constexpr std::string_view releases_before_oldest_version = "0.7.0 or earlier";
@@ -136,7 +137,7 @@ struct hello {
   std::uint32_t oldest_version{1};
   std::uint32_t newest_version{version_newest};
   uuid incarnation{};  ///< a random id that the node picks at each start
-  descriptor::node_facts facts{};
+  catalog::descriptor::node_facts facts{};
   load_averages load{};
 };
 
@@ -190,16 +191,16 @@ struct agent_data {
 /// Reports a problem: the node has reached a replica of another grid, a stale master, or a stale replica that runs on a
 /// restored or cloned database. The node tells that replica and those of its own grid, and repeats the message while
 /// the problem lasts.
-struct complaint {
+struct problem_report {
   std::string text{};  ///< describes the problem and its fix for the operator; empty clears the problem
 };
 
 /// The names under which clients find a server.
 struct server_names {
   std::string application{};
-  std::vector<descriptor::adapter_plan> adapters{};
-  std::vector<catalog::encoded_proxy> objects{};  ///< the well-known objects of its adapters and their groups
-  std::vector<descriptor::property> service{};    ///< its properties `Muster.Service.*`
+  std::vector<catalog::descriptor::adapter_plan> adapters{};
+  std::vector<catalog::encoded_proxy> objects{};         ///< the well-known objects of its adapters and their groups
+  std::vector<catalog::descriptor::property> service{};  ///< its properties `Muster.Service.*`
 
   friend bool operator==(const server_names&, const server_names&) = default;
 };
@@ -246,8 +247,14 @@ struct unreached_replicas {
   friend bool operator==(const unreached_replicas&, const unreached_replicas&) = default;
 };
 
-using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint,
-                                missing_changes, revocation_list, usage_report, unreached_replicas>;
+/// A log of the server may have changed since it was last read. It needs `version_with_log_notice`.
+struct log_notice {
+  std::string server{};
+};
+
+using to_replica =
+    std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, problem_report,
+                 missing_changes, revocation_list, usage_report, unreached_replicas, log_notice>;
 
 // --- From a replica to a node ---
 
@@ -289,9 +296,9 @@ struct removal {
 struct assignment {
   std::uint64_t number{0};  ///< counts up within a session
   position log_position{};
-  bool is_complete{false};                         ///< true: any server missing from `servers` counts as `dropped`
-  std::vector<descriptor::server_plan> servers{};  ///< the new and changed servers
-  std::vector<std::string> dropped{};              ///< the node stops and forgets these, but keeps their data
+  bool is_complete{false};  ///< true: any server missing from `servers` counts as `dropped`
+  std::vector<catalog::descriptor::server_plan> servers{};  ///< the new and changed servers
+  std::vector<std::string> dropped{};                       ///< the node stops and forgets these, but keeps their data
   /// The node deletes the data of these servers and services. Only a master fills this list, and only from changes that
   /// it has committed itself.
   std::vector<removal> removed{};
@@ -396,7 +403,7 @@ struct await_server_ready {
 /// Requests a preflight check. Fails if the node can tell that a start with this plan would fail. It changes nothing,
 /// and the node need not have the server yet.
 struct check_start {
-  descriptor::server_plan plan{};
+  catalog::descriptor::server_plan plan{};
 };
 
 using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
@@ -424,4 +431,4 @@ struct server_notice {
 using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,
                              agent_data, member_list, server_notice, revocation_list>;
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

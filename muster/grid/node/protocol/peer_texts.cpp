@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 namespace {
 
 constexpr std::string_view failing_disk_lead = "a disk fails: ";
@@ -67,4 +67,4 @@ bool says_route_is_unknown(std::string_view text) {
          (text.starts_with("/api/v1/") && text.contains(" has no parameter "));
 }
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

@@ -7,7 +7,7 @@
 
 /// The one place that recognizes a peer's messages by their words. Released programs send and match these texts instead
 /// of codes, so they are part of the wire format, and must never be reworded.
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 /// These functions return a warning as the sentence that peers and operators get. It is empty if there is no fault.
 [[nodiscard]] std::string to_text(const disk_warning& warning);
@@ -40,4 +40,4 @@ inline constexpr std::string_view outdated_warning = "it runs with outdated prop
 /// Whether a replica has rejected a request because it does not know the route or a parameter.
 [[nodiscard]] bool says_route_is_unknown(std::string_view text);
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

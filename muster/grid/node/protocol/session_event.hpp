@@ -5,7 +5,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
-namespace muster::node_protocol {
+namespace muster::grid::node::protocol {
 
 /// How long a replica may send nothing before a node counts it as silent. A replica pings once a second. A partitioned
 /// replica marks all agents as silent after three seconds, and the node must have stopped trusting it by then.
@@ -29,4 +29,4 @@ struct session_event {
   bytes content{};
 };
 
-}  // namespace muster::node_protocol
+}  // namespace muster::grid::node::protocol

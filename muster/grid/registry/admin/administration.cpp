@@ -5,13 +5,13 @@
 #include "muster/grid/registry/deploy/node_commands.hpp"
 
 // The operations that change replicas, objects and adapters.
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 Ice::Identity identity_of(const catalog::encoded_proxy& proxy) { return catalog::to_identity(proxy.view().identity); }
 
-service::change_done with_object_errors(Ice::Identity id, administration::done answer) {
-  return [id = std::move(id), answer = std::move(answer)](const result<replication::serial>& outcome) {
+replica_runtime::change_done with_object_errors(Ice::Identity id, administration::done answer) {
+  return [id = std::move(id), answer = std::move(answer)](const result<lineage::serial>& outcome) {
     if (outcome) return answer({});
     admin_error refusal{.cause = outcome.error(), .object = id};
     if (refusal.cause.code == errc::already_exists) refusal.failure = admin_failure::object_exists;
@@ -20,19 +20,19 @@ service::change_done with_object_errors(Ice::Identity id, administration::done a
   };
 }
 
-service::change_done as_admin_outcome(administration::done answer) {
-  return [answer = std::move(answer)](const result<replication::serial>& outcome) {
+replica_runtime::change_done as_admin_outcome(administration::done answer) {
+  return [answer = std::move(answer)](const result<lineage::serial>& outcome) {
     outcome ? answer({}) : answer(refuse(outcome.error()));
   };
 }
 
 }  // namespace
 
-administration::administration(const config::registry_settings& settings, ports dependencies)
+administration::administration(const daemon::registry_settings& settings, ports dependencies)
     : settings_{settings},
       ports_{std::move(dependencies)},
       changes_{std::make_shared<application_changes>(
-          settings, application_changes::ports{ports_.service, ports_.log, ports_.wall_clock_ms, ports_.make_uuid})},
+          settings, application_changes::ports{ports_.runtime, ports_.log, ports_.wall_clock_ms, ports_.make_uuid})},
       rollouts_{std::make_shared<rollout_coordinator>(changes_)} {}
 
 void administration::promote_replica(const requester& caller, const std::string& name, bool force, done answer) const {
@@ -43,41 +43,41 @@ void administration::promote_replica(const requester& caller, const std::string&
   }
   // A replica with a revoked certificate must not be promoted. It would begin a later term without the other replicas.
   // Once it had a new certificate, that term would win, and its stale data would replace the grid's data.
-  if (!force && ports_.service.trust().is_refused()) {
+  if (!force && ports_.runtime.trust().is_refused()) {
     return answer(refuse({errc::conflict,
                           "this replica cannot be promoted, because the other replicas reject its certificate as "
                           "revoked; give it a new certificate first"}));
   }
-  ports_.service.roles().promote(
+  ports_.runtime.roles().promote(
       name, force,
       as_admin_outcome(
-          with_audit(ports_.service, {caller, "promote_replica", name, force ? "forced" : ""}, std::move(answer))));
+          with_audit(ports_.runtime, {caller, "promote_replica", name, force ? "forced" : ""}, std::move(answer))));
 }
 
 void administration::pause_takeover(const requester& caller, bool pauses, done answer) const {
-  ports_.service.roles().pause_takeover(
+  ports_.runtime.roles().pause_takeover(
       pauses, as_admin_outcome(with_audit(
-                  ports_.service, {caller, pauses ? "pause_takeover" : "resume_takeover", settings_.instance_name},
+                  ports_.runtime, {caller, pauses ? "pause_takeover" : "resume_takeover", settings_.instance_name},
                   std::move(answer))));
 }
 
 void administration::forget_replica(const requester& caller, const std::string& name, done answer) const {
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  ports_.service.roles().retire(
-      name, [audited = with_audit(ports_.service, {caller, "forget_replica", name}, std::move(answer))](
+  ports_.runtime.roles().retire(
+      name, [audited = with_audit(ports_.runtime, {caller, "forget_replica", name}, std::move(answer))](
                 const result<void>& outcome) { outcome ? audited({}) : audited(refuse(outcome.error())); });
 }
 
 void administration::forget_agent(const requester& caller, const std::string& name, done answer) const {
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  ports_.service.agents().retire(
-      name, [audited = with_audit(ports_.service, {caller, "forget_agent", name}, std::move(answer))](
+  ports_.runtime.agents().retire(
+      name, [audited = with_audit(ports_.runtime, {caller, "forget_agent", name}, std::move(answer))](
                 const result<void>& outcome) { outcome ? audited({}) : audited(refuse(outcome.error())); });
 }
 
 result<void> administration::may_change_object(const Ice::Identity& id, std::string_view verb) const {
   if (auto allowed = may_change(); !allowed) return allowed;
-  if (!ports_.service.current()->view.builtins->is_reserved(catalog::view_of(id))) return {};
+  if (!ports_.runtime.current()->view.builtins->is_reserved(catalog::view_of(id))) return {};
   return fail(errc::invalid_argument,
               "{} object `{}' is not allowed:\nobjects with identity category `{}' are managed by IceGrid", verb,
               catalog::to_text(catalog::view_of(id)), id.category);
@@ -119,4 +119,4 @@ void administration::remove_adapter(const requester& caller, const std::string& 
   });
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

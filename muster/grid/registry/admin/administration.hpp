@@ -14,11 +14,11 @@
 #include "muster/grid/registry/deploy/application_changes.hpp"
 #include "muster/grid/registry/deploy/rollout_coordinator.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 struct node_description {
-  descriptor::node_facts facts;
-  node_protocol::load_averages load;
+  catalog::descriptor::node_facts facts;
+  node::protocol::load_averages load;
 };
 
 enum class process_kind : std::uint8_t { server, node, replica };
@@ -33,14 +33,14 @@ struct process_name {
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
 
 /// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
-/// through. Create one instance for each `registry::service`, in a `shared_ptr`.
+/// through. Create one instance for each `registry::replica_runtime`, in a `shared_ptr`.
 ///
 /// Any thread may call it. Each `answer` callback runs once, within a bounded time, and must not block. It runs either
 /// before the call returns, or on the *strand*, the thread that owns the replica's mutable state.
 class administration : public std::enable_shared_from_this<administration> {
  public:
   struct ports {
-    registry::service& service;
+    registry::replica_runtime& runtime;
     event_log& log;
     std::function<std::int64_t()> wall_clock_ms;
     std::function<std::string()> make_uuid;
@@ -50,7 +50,7 @@ class administration : public std::enable_shared_from_this<administration> {
   using done = admin_answer<void>;
 
   /// `settings` must outlive this object.
-  administration(const config::registry_settings& settings, ports dependencies);
+  administration(const daemon::registry_settings& settings, ports dependencies);
 
   /// Fails with `not_master` unless this replica accepts changes. On a slave, the error message names the master. Each
   /// function that changes objects, adapters or applications calls this first.
@@ -92,7 +92,7 @@ class administration : public std::enable_shared_from_this<administration> {
                         const update_policy& policy, done answer);
   void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
                           const update_policy& policy, done answer);
-  void remove_application(const requester& caller, const std::string& name, done answer);
+  void remove_application(const requester& caller, const std::string& name, const update_policy& policy, done answer);
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
@@ -114,7 +114,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// replaced with that node's values.
   [[nodiscard]] admin_result<IceGrid::ServerInfo> server_info(const std::string& id) const;
   /// Answers with the server's status, as its node last reported it.
-  void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
+  void server_status(const std::string& id, admin_answer<node::protocol::server_status> answer) const;
   /// Starts a server, and answers when it is active.
   void start_server(const requester& caller, const std::string& id, done answer) const;
   /// Stops a server, and answers when its process has exited.
@@ -140,7 +140,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
   /// Drains or resumes a node. Answers when the node has taken its adapters out of service, or has put them back.
   /// Unless `is_forced`, refuses to drain the last available instance of a replica group or a deployed service.
-  void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
+  void drain_node(const requester& caller, const std::string& name, node::protocol::drain_node command, bool is_forced,
                   const done& answer);
 
   /// Makes the replicas forget the replica `name`. Fails if that replica is unknown or still running.
@@ -159,10 +159,10 @@ class administration : public std::enable_shared_from_this<administration> {
   [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
   /// Calls an operation on an admin facet of a server, a node or a replica. Here and in `read_file`, `answer` may run
   /// on any thread.
-  void call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
-                  admin_answer<node_protocol::facet_reply> answer) const;
-  void read_file(const process_name& process, node_protocol::file_read request,
-                 admin_answer<node_protocol::file_chunk> answer) const;
+  void call_facet(const requester& caller, const process_name& process, node::protocol::facet_call call,
+                  admin_answer<node::protocol::facet_reply> answer) const;
+  void read_file(const process_name& process, node::protocol::file_read request,
+                 admin_answer<node::protocol::file_chunk> answer) const;
 
  private:
   /// Checks that this replica accepts changes, and that the identity is not reserved. `verb` is for the error message:
@@ -175,19 +175,19 @@ class administration : public std::enable_shared_from_this<administration> {
   void take_restart_steps(const requester& caller, const std::string& id, const update_policy& policy,
                           const done& answer) const;
   /// Sends the drain command to the node, unless it would cause an outage and is not forced. Runs on the strand.
-  void begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
+  void begin_drain(const requester& caller, const std::string& name, node::protocol::drain_node command, bool is_forced,
                    const done& answer);
   /// Runs `work` on the strand. If the replica has stopped, or `check_command_age` fails, calls `answer` with an error
   /// instead.
   void post(const done& answer, std::function<void()> work);
-  void inspect(const process_name& process, node_protocol::inspection request,
-               admin_answer<node_protocol::inspection_result> answer) const;
+  void inspect(const process_name& process, node::protocol::inspection request,
+               admin_answer<node::protocol::inspection_result> answer) const;
 
-  const config::registry_settings& settings_;
+  const daemon::registry_settings& settings_;
   const ports ports_;
   const std::shared_ptr<application_changes> changes_;
   const std::shared_ptr<rollout_coordinator> rollouts_;
   change_queue token_removals_;  ///< orders the removals of tokens; used only on the strand
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

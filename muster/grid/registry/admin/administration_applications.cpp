@@ -9,7 +9,7 @@
 #include "muster/grid/registry/deploy/restart_check.hpp"
 
 // Requests about applications, and the update lock, which lets one session keep others from changing applications.
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 template <typename T>
@@ -36,8 +36,8 @@ result<void> check_no_running_rollout(const published_state& state, const std::s
 /// `icepatch` attribute that expands to an empty string turns distribution off.
 bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
   if (application.distrib.icepatch.empty()) return false;
-  descriptor::expansion_state expansion;
-  return !descriptor::expand_distribution({application, expansion}, application.distrib).icepatch.empty();
+  catalog::descriptor::expansion_state expansion;
+  return !catalog::descriptor::expand_distribution({application, expansion}, application.distrib).icepatch.empty();
 }
 
 admin_result<void> check_no_distribution(const std::string& application, bool application_has_files,
@@ -54,7 +54,7 @@ admin_result<void> check_no_distribution(const std::string& application, bool ap
 // --- The update lock ---
 
 void administration::start_update(const requester& caller, admin_answer<std::int32_t> answer) {
-  auto& replica = ports_.service;
+  auto& replica = ports_.runtime;
   replica.sessions().acquire_lock(caller.id, [&replica, answer = std::move(answer)](const auto& outcome) {
     if (!outcome) return answer(refuse_access(outcome.error()));
     // The session will read, modify and write back applications, so it must first see the changes that other
@@ -65,7 +65,7 @@ void administration::start_update(const requester& caller, admin_answer<std::int
 }
 
 void administration::finish_update(const requester& caller, done answer) {
-  ports_.service.sessions().release_lock(caller.id, [answer = std::move(answer)](const auto& outcome) {
+  ports_.runtime.sessions().release_lock(caller.id, [answer = std::move(answer)](const auto& outcome) {
     outcome ? answer({}) : answer(refuse_access(outcome.error()));
   });
 }
@@ -84,7 +84,7 @@ void administration::sync_application(const requester& caller, IceGrid::Applicat
   const catalog::sync_application change{.edit = changes_->make_edit_stamp(caller),
                                          .descriptor = share(std::move(application)),
                                          .strategy = policy.strategy};
-  const auto chosen = with_staggered_restarts(*ports_.service.current(), *change.descriptor, policy);
+  const auto chosen = with_staggered_restarts(*ports_.runtime.current(), *change.descriptor, policy);
   if (!chosen.rolling_delay) {
     return change_application(caller, change.descriptor->name, change, policy, std::move(answer));
   }
@@ -97,15 +97,16 @@ void administration::update_application(const requester& caller, IceGrid::Applic
   change_application(caller, change.update->name, change, policy, std::move(answer));
 }
 
-void administration::remove_application(const requester& caller, const std::string& name, done answer) {
-  const auto remove = [weak = weak_from_this(), caller, name,
+void administration::remove_application(const requester& caller, const std::string& name, const update_policy& policy,
+                                        done answer) {
+  const auto remove = [weak = weak_from_this(), caller, name, policy,
                        answer = std::move(answer)](const admin_result<void>& prepared) {
     if (!prepared) return answer(prepared);
     const auto self = weak.lock();
     if (!self) return answer(refuse({errc::unavailable, "this replica is shutting down"}));
-    self->change_application(caller, name, catalog::remove_application{name}, /*policy=*/{}, answer);
+    self->change_application(caller, name, catalog::remove_application{name}, policy, answer);
   };
-  if (!is_only_kept(*ports_.service.current(), name)) return remove({});
+  if (policy.expected_tag || !is_only_kept(*ports_.runtime.current(), name)) return remove({});
   // The database lacks the application, but nodes still run its servers. They stop these servers only after a committed
   // change of the application, so first deploy it without servers, and then remove it.
   IceGrid::ApplicationDescriptor without_servers;
@@ -120,7 +121,7 @@ void administration::instantiate_server(const requester& caller, const std::stri
                       instance = std::move(instance)](const published_state& state) -> result<catalog::change> {
     const auto found = find_application(state, application);
     if (!found) return fail(found.error());
-    auto update = descriptor::make_instance_update((*found)->info->descriptor, node, instance);
+    auto update = catalog::descriptor::make_instance_update((*found)->info->descriptor, node, instance);
     if (!update) return fail(update.error());
     return catalog::update_application{stamp, share(*std::move(update))};
   };
@@ -151,7 +152,7 @@ void administration::change_application(const requester& caller, const std::stri
     if (policy.restarts != restarts::refused) return change;
     return check_no_restart(state, name, change).transform([&] { return change; });
   };
-  const bool is_plain = policy.restarts == restarts::allowed && !policy.is_reviewed;
+  const bool is_plain = policy.restarts == restarts::allowed && !policy.is_reviewed && !policy.expected_tag;
   const auto kind = is_plain ? change_queue::kind::independent : change_queue::kind::exclusive;
   changes_->enqueue(
       {caller, name, policy, kind, std::move(make_change), changes_->with_wait(name, policy, std::move(answer))});
@@ -161,7 +162,7 @@ void administration::change_application(const requester& caller, const std::stri
 
 admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> administration::application_info(
     const std::string& name) const {
-  const auto state = ports_.service.current();
+  const auto state = ports_.runtime.current();
   const auto application = find_application(*state, name);
   if (!application) return refuse_application(name, application.error());
   return (*application)->info;
@@ -181,7 +182,7 @@ admin_result<IceGrid::ApplicationDescriptor> administration::default_templates()
 }
 
 admin_result<void> administration::patch_application(const std::string& name) const {
-  const auto state = ports_.service.current();
+  const auto state = ports_.runtime.current();
   const auto application = find_application(*state, name);
   if (!application) return refuse_application(name, application.error());
   const bool has_files = has_distribution((*application)->info->descriptor);
@@ -200,4 +201,4 @@ admin_result<void> administration::patch_server(const std::string& id) const {
   return check_no_distribution(server->application, has_distribution((*application)->descriptor), *server->descriptor);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

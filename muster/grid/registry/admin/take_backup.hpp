@@ -2,12 +2,12 @@
 
 #include <functional>
 
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Takes a snapshot of the replica's data. Without `may_be_stale`, fails unless a barrier confirms that the replica is
 /// the master. `done` runs on the replica's strand.
-void take_backup(service& replica, bool may_be_stale, const std::function<void(result<backup>)>& done);
+void take_backup(replica_runtime& replica, bool may_be_stale, const std::function<void(result<backup>)>& done);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 using session::availability;
@@ -22,7 +22,7 @@ availability availability_of(const locator::node_activity* node) {
   return node->presence == locator::node_presence::awaited ? availability::node_awaited : availability::ready;
 }
 
-availability availability_of(const descriptor::server_entry& server, const locator::activity& activity) {
+availability availability_of(const catalog::descriptor::server_entry& server, const locator::activity& activity) {
   if (!server.problem.empty() || is_disabled(activity.servers.find(server.id))) return availability::disabled;
   return availability_of(activity.nodes.find(server.node));
 }
@@ -41,7 +41,7 @@ session::offer offer_of(const locator::view& view) {
   session::offer servers;
   for (auto& [id, objects] : by_server) {
     const auto& entry = view.state.find_server(id)->entry;
-    const bool is_exclusive = entry.server->allocatable || descriptor::has_session_activation(entry);
+    const bool is_exclusive = entry.server->allocatable || catalog::descriptor::has_session_activation(entry);
     servers.push_back({entry.id, is_exclusive, availability_of(entry, view.activity), std::move(objects)});
   }
   return servers;
@@ -50,20 +50,24 @@ session::offer offer_of(const locator::view& view) {
 bool have_same_offer(const locator::view& left, const locator::view& right) {
   if (!left.state.applications().is_same_as(right.state.applications())) return false;
   bool is_same = true;
-  observation::for_each_difference(left.activity.servers, right.activity.servers,
-                                   [&](const auto* old_server, const auto* new_server) {
-                                     if (is_disabled(old_server) != is_disabled(new_server)) is_same = false;
-                                   });
-  observation::for_each_difference(left.activity.nodes, right.activity.nodes,
-                                   [&](const auto* old_node, const auto* new_node) {
-                                     if (availability_of(old_node) != availability_of(new_node)) is_same = false;
-                                   });
+  deployment::observation::for_each_difference(left.activity.servers, right.activity.servers,
+                                               [&](const auto* old_server, const auto* new_server) {
+                                                 if (is_disabled(old_server) != is_disabled(new_server)) {
+                                                   is_same = false;
+                                                 }
+                                               });
+  deployment::observation::for_each_difference(left.activity.nodes, right.activity.nodes,
+                                               [&](const auto* old_node, const auto* new_node) {
+                                                 if (availability_of(old_node) != availability_of(new_node)) {
+                                                   is_same = false;
+                                                 }
+                                               });
   return is_same;
 }
 
-const descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id) {
+const catalog::descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id) {
   const auto* server = state.find_server(id);
-  return server != nullptr && descriptor::has_session_activation(server->entry) ? &server->entry : nullptr;
+  return server != nullptr && catalog::descriptor::has_session_activation(server->entry) ? &server->entry : nullptr;
 }
 
 session::filter_entries filter_entries_of(const catalog::state& state, const std::string& server) {
@@ -81,4 +85,4 @@ session::filter_entries filter_entries_of(const catalog::state& state, const std
   return entries;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 using locator::node_activity;
@@ -40,4 +40,4 @@ TEST(list_of_allocatable_objects, is_rebuilt_when_a_server_is_disabled_or_its_no
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

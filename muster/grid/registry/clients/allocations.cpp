@@ -5,7 +5,7 @@
 
 #include "muster/grid/registry/clients/allocatables.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr const char* not_master_message =
@@ -57,7 +57,6 @@ void allocations::handle_ended(session::session_id id) {
   std::erase_if(pending_ends_, [](const auto& entry) { return entry.second.expired(); });
   pending_ends_.emplace(id, pending);
   perform_effects(pending);
-  if (clients_.empty()) offered_state_.reset();
 }
 
 void allocations::await_end(session::session_id id, const std::function<void()>& done) {
@@ -69,7 +68,7 @@ void allocations::await_end(session::session_id id, const std::function<void()>&
   if (!is_posted) done();
 }
 
-void allocations::await_change(replication::serial serial, std::function<void()> done) {
+void allocations::await_change(lineage::serial serial, std::function<void()> done) {
   const auto found = std::ranges::find_if(
       pending_changes_, [&](const pending_change& change) { return change.after < serial && serial <= change.up_to; });
   const auto pending = found != pending_changes_.end() ? found->effects.lock() : nullptr;
@@ -103,7 +102,12 @@ void allocations::end_all_sessions(const std::string& reason) {
 // --- The table ---
 
 void allocations::turn() {
-  if (clients_.empty()) return;
+  if (clients_.empty()) {
+    // The next session can use the table for as long as its offer stays the same. No session needs a new offer now.
+    if (offered_state_ && !have_same_offer(offered_state_->view, ports_.current()->view)) offered_state_.reset();
+    if (offered_state_) offered_state_ = ports_.current();
+    return;
+  }
   if (!is_acting_master(*ports_.current())) return end_all_sessions(not_master_message);
   if (offered_state_) refresh_table();
 }
@@ -137,10 +141,13 @@ void allocations::perform_effects(const std::shared_ptr<pending_effects>& pendin
     // start.
     const bool was_owned = owned_servers_.erase(server) != 0;
     const auto* entry = was_owned && pending ? find_session_server(offered_state_->view.state, server) : nullptr;
-    if (entry != nullptr) ports_.nodes.send(entry->node, node_protocol::stop_server{server}, [pending](const auto&) {});
+    if (entry != nullptr) {
+      ports_.nodes.send(entry->node, node::protocol::stop_server{server}, [pending](const auto&) {});
+    }
     if (owner) owned_servers_.insert(server);
-    ports_.nodes.set_owner(server, owner ? descriptor::server_owner{clients_.at(*owner).user, ++last_allocation_}
-                                         : descriptor::server_owner{});
+    ports_.nodes.set_owner(server, owner
+                                       ? catalog::descriptor::server_owner{clients_.at(*owner).user, ++last_allocation_}
+                                       : catalog::descriptor::server_owner{});
   }
   for (const auto id : effects.changed_sessions) {
     const auto found = clients_.find(id);
@@ -176,7 +183,7 @@ void allocations::start_server(session::session_id caller, const Ice::Identity& 
                      "server '{}' cannot start for a session until node '{}' has been migrated from IceGrid",
                      server->id, server->node));
   }
-  ports_.nodes.send(server->node, node_protocol::start_server{server->id},
+  ports_.nodes.send(server->node, node::protocol::start_server{server->id},
                     [this, caller, id, done = std::move(done)](const deployment::request_outcome& outcome) {
                       done(finish_start(caller, id, outcome));
                     });
@@ -209,4 +216,4 @@ void allocations::release_now(session::session_id holder, const Ice::Identity& i
   perform_effects(pending);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -15,7 +15,7 @@
 #include "muster/grid/registry/session/router_filter.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Allocates objects to the master's client sessions, and tells nodes to start and stop the allocated servers that have
 /// `activation="session"`. Allocations live only in memory, like the sessions that hold them.
@@ -30,7 +30,7 @@ class allocations {
     state_source current;
     session_registry& sessions;
     node_registry& nodes;
-    metrics::registry_metrics& metrics;
+    daemon::metrics::registry_metrics& metrics;
   };
   using allocate_done = std::function<void(const result<bytes>& proxy)>;
   using release_done = std::function<void(const result<void>&)>;
@@ -60,7 +60,7 @@ class allocations {
   void handle_created(session::session_id id, std::string user, change_handler on_change);
   void handle_ended(session::session_id id);
   /// Calls `done` once all allocations that a catalog change has ended are cleaned up. `serial` identifies that change.
-  void await_change(replication::serial serial, std::function<void()> done);
+  void await_change(lineage::serial serial, std::function<void()> done);
   /// What the session's Glacier2 filters must allow: the objects that it has allocated, and all adapters and objects of
   /// the servers that it holds exclusively.
   [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
@@ -91,8 +91,8 @@ class allocations {
 
   struct pending_change {
     /// `effects` is the cleanup after the catalog changes whose serials are in the range (`after`, `up_to`].
-    replication::serial after;
-    replication::serial up_to;
+    lineage::serial after;
+    lineage::serial up_to;
     std::weak_ptr<pending_effects> effects;
   };
 
@@ -108,7 +108,8 @@ class allocations {
 
   const ports ports_;
   session::allocation_table table_;
-  /// The registry state from which `table_` got its *offer*, the allocatable objects. Null until a session allocates.
+  /// The registry state from which `table_` got its *offer*, the allocatable objects. Null until a session allocates,
+  /// and again if the offer changes while there is no session.
   std::shared_ptr<const published_state> offered_state_;
   std::map<session::session_id, client> clients_;
   std::map<session::allocation_ticket, allocate_done> requests_;
@@ -120,4 +121,4 @@ class allocations {
   std::uint64_t last_allocation_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

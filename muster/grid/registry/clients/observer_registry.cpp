@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 observer_registry::observer_registry(std::size_t queue_max, ports dependencies)
     : ports_{std::move(dependencies)}, feed_{queue_max} {}
@@ -25,7 +25,7 @@ void observer_registry::handle_published(const published_state& state) {
   feed_.handle_nodes(state.nodes);
   if (state.replicas == replicas_) return;
   replicas_ = state.replicas;
-  observation::replica_hosts hosts;
+  deployment::observation::replica_hosts hosts;
   for (const auto& replica : replicas_->replicas) hosts.emplace(replica.published.name, replica.host);
   feed_.handle_replicas(std::move(hosts), *state.view.builtins);
 }
@@ -46,7 +46,7 @@ void observer_registry::admit(const request& pending) {
   remove(pending.session.id);
   for (std::size_t index = 0; index < pending.observers.size(); ++index) {
     if (!pending.observers[index]) continue;
-    const auto topic = static_cast<observation::topic>(index);
+    const auto topic = static_cast<deployment::observation::topic>(index);
     const auto id = feed_.subscribe(topic);
     observers_.emplace(id, observer{pending.session, topic, pending.observers[index]});
     by_session_[pending.session.id].push_back(id);
@@ -55,7 +55,7 @@ void observer_registry::admit(const request& pending) {
   pending.answer({});
 }
 
-void observer_registry::deliver(observation::delivery delivery) {
+void observer_registry::deliver(deployment::observation::delivery delivery) {
   auto on_done = [this, id = delivery.subscription](const result<void>& outcome) {
     ports_.strand.post(
         [this, id, outcome] { outcome ? feed_.handle_delivered(id) : drop(id, outcome.error().message); });
@@ -63,20 +63,20 @@ void observer_registry::deliver(observation::delivery delivery) {
   observers_.at(delivery.subscription).link->deliver(std::move(delivery.notifications), on_done);
 }
 
-void observer_registry::drop(observation::subscription_id id, std::string_view reason) {
+void observer_registry::drop(deployment::observation::subscription_id id, std::string_view reason) {
   const auto found = observers_.find(id);
   if (found == observers_.end()) return;
   const auto dropped = found->second;
   end_subscription(id);
   ports_.metrics.observers_dropped.add();
   ports_.log.write(event{severity::warning, "observer_dropped"}
-                       .with("topic", observation::to_string(dropped.topic))
+                       .with("topic", deployment::observation::to_string(dropped.topic))
                        .with("user", dropped.session.user)
                        .with("address", dropped.session.address)
                        .with("message", reason));
 }
 
-void observer_registry::end_subscription(observation::subscription_id id) {
+void observer_registry::end_subscription(deployment::observation::subscription_id id) {
   const auto found = observers_.find(id);
   if (found == observers_.end()) return;
   found->second.link->close();
@@ -85,4 +85,4 @@ void observer_registry::end_subscription(observation::subscription_id id) {
   ports_.metrics.observers.set_count(observers_.size());
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

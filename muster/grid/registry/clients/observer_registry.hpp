@@ -14,22 +14,22 @@
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/registry/state/requester.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The observers of this replica's administrative sessions. This class delivers the notifications that
-/// `observation::feed` computes, and drops an observer that fails or falls behind. Any thread may call `set`; call the
-/// other functions only on the replica's strand.
+/// `deployment::observation::feed` computes, and drops an observer that fails or falls behind. Any thread may call
+/// `set`; call the other functions only on the replica's strand.
 class observer_registry {
  public:
   struct ports {
     executor& strand;
     event_log& log;
-    metrics::registry_metrics& metrics;
+    daemon::metrics::registry_metrics& metrics;
     std::function<bool(session::session_id)> is_open;
   };
 
-  /// A session's observers, indexed by `observation::topic`; null where a topic has no observer.
-  using links = std::array<std::shared_ptr<observer_link>, observation::topic_count>;
+  /// A session's observers, indexed by `deployment::observation::topic`; null where a topic has no observer.
+  using links = std::array<std::shared_ptr<observer_link>, deployment::observation::topic_count>;
   using done = std::function<void(const result<void>&)>;
 
   observer_registry(std::size_t queue_max, ports dependencies);
@@ -49,7 +49,7 @@ class observer_registry {
   /// `handle_step` is called only for batches that were applied while the catalog already had an observer.
   void turn();
 
-  [[nodiscard]] const observation::feed& feed() const noexcept { return feed_; }
+  [[nodiscard]] const deployment::observation::feed& feed() const noexcept { return feed_; }
 
  private:
   struct request {
@@ -60,21 +60,21 @@ class observer_registry {
 
   struct observer {
     requester session;
-    observation::topic topic{};
+    deployment::observation::topic topic{};
     std::shared_ptr<observer_link> link;
   };
 
   void admit(const request& pending);
-  void deliver(observation::delivery delivery);
-  void drop(observation::subscription_id id, std::string_view reason);
-  void end_subscription(observation::subscription_id id);
+  void deliver(deployment::observation::delivery delivery);
+  void drop(deployment::observation::subscription_id id, std::string_view reason);
+  void end_subscription(deployment::observation::subscription_id id);
 
   ports ports_;
-  observation::feed feed_;
+  deployment::observation::feed feed_;
   std::shared_ptr<const replica_list> replicas_;  ///< the replicas last passed to `feed_`
   std::vector<request> requests_;
-  std::map<observation::subscription_id, observer> observers_;
-  std::map<session::session_id, std::vector<observation::subscription_id>> by_session_;
+  std::map<deployment::observation::subscription_id, observer> observers_;
+  std::map<session::session_id, std::vector<deployment::observation::subscription_id>> by_session_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -4,16 +4,22 @@
 #include <utility>
 #include <vector>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
-metrics::session_kind metric_label_of(session::session_kind kind) {
-  return kind == session::session_kind::admin ? metrics::session_kind::admin : metrics::session_kind::client;
+daemon::metrics::session_kind metric_label_of(session::session_kind kind) {
+  return kind == session::session_kind::admin ? daemon::metrics::session_kind::admin
+                                              : daemon::metrics::session_kind::client;
+}
+
+bool has_lost_token(const session_registry::request& login, const catalog::token_map& tokens) {
+  const auto* token = tokens.get(login.token_hash);
+  return !login.token_hash.empty() && (token == nullptr || token->content.right != "admin");
 }
 
 }  // namespace
 
-session_registry::session_registry(executor& strand, metrics::registry_metrics& metrics,
+session_registry::session_registry(executor& strand, daemon::metrics::registry_metrics& metrics,
                                    session::session_options options)
     : strand_{strand}, metrics_{metrics}, table_{options} {}
 
@@ -29,7 +35,7 @@ void session_registry::create(request new_request, create_done answer) {
     const auto id = table_.create(kind, new_request.user, new_request.timeout, strand_.now());
     if (id) {
       // The token may have been removed since the dispatch thread has accepted it.
-      if (!new_request.token_hash.empty()) checked_tokens_.reset();
+      if (checked_tokens_ && has_lost_token(new_request, *checked_tokens_)) checked_tokens_.reset();
       requests_.emplace(id->value(), std::move(new_request));
       metrics_.sessions[metric_label_of(kind)].set_count(table_.size(kind));
     }
@@ -111,10 +117,7 @@ void session_registry::tick(instant now) {
 void session_registry::follow_tokens(const catalog::token_map& tokens) {
   if (checked_tokens_ && checked_tokens_->is_same_as(tokens)) return;
   checked_tokens_ = tokens;
-  end_if([&](const request& login) {
-    const auto* token = tokens.get(login.token_hash);
-    return !login.token_hash.empty() && (token == nullptr || token->content.right != "admin");
-  });
+  end_if([&](const request& login) { return has_lost_token(login, tokens); });
 }
 
 void session_registry::close() {
@@ -142,4 +145,4 @@ void session_registry::handle_ended(const session::session_info& session) {
   if (on_ended) on_ended();
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

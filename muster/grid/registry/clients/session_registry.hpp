@@ -14,7 +14,7 @@
 #include "muster/grid/registry/session/session_table.hpp"
 #include "muster/grid/registry/session/update_lock.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The client and administrative sessions of this replica, and the lock that `AdminSession::startUpdate` takes.
 /// Servants call this class from any thread. The strand performs the calls in order and runs their callbacks.
@@ -27,7 +27,7 @@ class session_registry {
   using done = std::function<void(result<void>)>;
   using lock_done = std::function<void(session::update_lock::outcome)>;
 
-  session_registry(executor& strand, metrics::registry_metrics& metrics, session::session_options options);
+  session_registry(executor& strand, daemon::metrics::registry_metrics& metrics, session::session_options options);
 
   struct request {
     session::session_kind kind{};
@@ -52,14 +52,14 @@ class session_registry {
   void acquire_lock(session::session_id id, lock_done answer);
   void release_lock(session::session_id id, lock_done answer);
   /// Runs `on_allowed` on the strand, or `on_denied` if another session holds the lock. A change that `on_allowed`
-  /// proposes may still be in progress when another session acquires the lock; `service::barrier` waits for it.
+  /// proposes may still be in progress when another session acquires the lock; `replica_runtime::barrier` waits for it.
   void when_not_locked(session::session_id id, task on_allowed, std::function<void(session::access_denied)> on_denied);
   /// Passes all sessions to `answer`, the oldest first.
   void list(std::function<void(const std::vector<session::session_info>&)> answer);
   /// Fails if another session holds the lock. Call it only on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 
-  // Handles the sessions' timeouts. `registry::service` calls this and the following functions on the strand.
+  // Handles the sessions' timeouts. `registry::replica_runtime` calls this and the following functions on the strand.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
   [[nodiscard]] bool is_open(session::session_id id) const noexcept { return table_.find(id) != nullptr; }
@@ -74,7 +74,7 @@ class session_registry {
   void handle_ended(const session::session_info& session);
 
   executor& strand_;
-  metrics::registry_metrics& metrics_;
+  daemon::metrics::registry_metrics& metrics_;
   session::session_table table_;
   session::update_lock lock_;
   boost::unordered_flat_map<std::uint64_t, request> requests_;  ///< the arguments of `create`, by session id
@@ -82,4 +82,4 @@ class session_registry {
   bool is_closed_{false};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

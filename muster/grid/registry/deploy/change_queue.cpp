@@ -4,7 +4,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 result<void> change_queue::push(kind change_kind, task start) {
   if (waiting_.size() >= waiting_max) {
@@ -35,4 +35,4 @@ void change_queue::start_next() {
   is_starting_ = false;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

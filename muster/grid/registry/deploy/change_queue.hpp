@@ -7,7 +7,7 @@
 #include "muster/base/result.hpp"
 #include "muster/base/task.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Starts changes to applications in the order of their arrival. A `reads_state` change is computed from the committed
 /// catalog, or checked against it. It waits until all earlier changes are committed or refused, and later changes
@@ -41,4 +41,4 @@ class change_queue {
   bool is_starting_{false};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

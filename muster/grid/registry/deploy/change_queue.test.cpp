@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 TEST(change_queue, starts_a_change_that_reads_the_state_only_after_earlier_changes_have_finished) {
@@ -38,4 +38,4 @@ TEST(change_queue, is_bounded_and_continues_after_changes_that_finish_as_soon_as
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

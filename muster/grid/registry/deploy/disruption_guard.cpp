@@ -6,7 +6,7 @@
 #include "muster/grid/registry/deploy/protected_services.hpp"
 #include "muster/grid/registry/deploy/rollout_coordinator.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 std::vector<rollout::outage> disruption_guard::outages(const rollout::disruption& wanted,
                                                        const rollout_driver* asking) const {
@@ -29,4 +29,4 @@ bool disruption_guard::is_draining(const std::string& node) const {
          std::ranges::any_of(reserved_, [&](const auto& one) { return one.second.drained_node == node; });
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

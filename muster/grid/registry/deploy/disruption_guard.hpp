@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 #include "muster/grid/rollout/disruption.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 class rollout_driver;
 class rollout_coordinator;
@@ -23,7 +23,7 @@ class disruption_guard {
  public:
   using reservation = std::uint64_t;
 
-  disruption_guard(const service& replica, const rollout_coordinator& rollouts)
+  disruption_guard(const replica_runtime& replica, const rollout_coordinator& rollouts)
       : replica_{replica}, rollouts_{rollouts} {}
 
   /// Returns the service outages that stopping the servers in `wanted` would cause. A rollout passes itself as
@@ -43,10 +43,10 @@ class disruption_guard {
     std::string drained_node;
   };
 
-  const service& replica_;
+  const replica_runtime& replica_;
   const rollout_coordinator& rollouts_;
   std::map<reservation, operation> reserved_;
   reservation last_reservation_{0};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,10 +9,11 @@
 #include "muster/grid/registry/state/admin_result.hpp"
 #include "muster/grid/services/sources.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-std::optional<std::string> describe_hiding(const published_state& state, const descriptor::contents& application) {
-  std::map<std::string_view, std::vector<const descriptor::adapter_entry*>> adapters_of;
+std::optional<std::string> describe_hiding(const published_state& state,
+                                           const catalog::descriptor::contents& application) {
+  std::map<std::string_view, std::vector<const catalog::descriptor::adapter_entry*>> adapters_of;
   for (const auto& adapter : application.adapters) adapters_of[adapter.server].push_back(&adapter);
   services::claims claimed;
   std::set<std::string> ids;
@@ -43,9 +44,9 @@ std::optional<std::string> describe_hiding(const published_state& state, const d
 result<void> check_hides_nothing(const published_state& state, const IceGrid::ApplicationDescriptor& application,
                                  bool accepts_outage) {
   const auto hidden =
-      accepts_outage ? std::nullopt : describe_hiding(state, descriptor::expand_application(application));
+      accepts_outage ? std::nullopt : describe_hiding(state, catalog::descriptor::expand_application(application));
   if (!hidden) return {};
   return fail(errc::conflict, "{}; first test the program under another name, and then add --allow-down", *hidden);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

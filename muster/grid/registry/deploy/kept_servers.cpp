@@ -10,11 +10,12 @@
 #include "muster/grid/registry/deploy/protected_services.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 /// Removes from the application the servers whose nodes are down, are drained or have a failing disk.
-descriptor::contents without_unfit_nodes(const published_state& state, descriptor::contents application) {
+catalog::descriptor::contents without_unfit_nodes(const published_state& state,
+                                                  catalog::descriptor::contents application) {
   const auto is_on_unfit_node = [&](const auto& entry) {
     return is_down(state, entry.node) || is_drained(state, entry.node) || has_failing_disk(state, entry.node);
   };
@@ -24,13 +25,13 @@ descriptor::contents without_unfit_nodes(const published_state& state, descripto
 }
 
 /// Whether the node still runs this server with a different plan.
-bool keeps_other_version(const published_state& state, const node_protocol::missing_changes& report,
-                         const descriptor::server_entry& server) {
+bool keeps_other_version(const published_state& state, const node::protocol::missing_changes& report,
+                         const catalog::descriptor::server_entry& server) {
   const auto kept = report.kept_fingerprints.find(server.id);
   const auto* node = state.nodes.nodes.find(server.node);
   if (kept == report.kept_fingerprints.end() || node == nullptr) return false;
-  const auto plan = descriptor::make_plan(server, node->facts);
-  return !plan || node_protocol::fingerprint_of(*plan) != kept->second;
+  const auto plan = catalog::descriptor::make_plan(server, node->facts);
+  return !plan || node::protocol::fingerprint_of(*plan) != kept->second;
 }
 
 /// How adding an application affects those of its servers that nodes are still running.
@@ -40,12 +41,12 @@ struct kept_server_changes {
 };
 
 kept_server_changes changes_of_kept_servers(const published_state& state, const std::string& name,
-                                            const descriptor::contents& added) {
+                                            const catalog::descriptor::contents& added) {
   kept_server_changes out;
   for (const auto& node : state.nodes.missing_changes) {
     for (const auto& [id, application] : node.value->kept_servers) {
       if (application != name) continue;
-      const auto successor = std::ranges::find(added.servers, id, &descriptor::server_entry::id);
+      const auto successor = std::ranges::find(added.servers, id, &catalog::descriptor::server_entry::id);
       const bool stays = successor != added.servers.end() && successor->node == node.id();
       if (stays && !keeps_other_version(state, *node.value, *successor)) continue;
       out.stopped.insert(id);
@@ -70,7 +71,7 @@ bool is_only_kept(const published_state& state, const std::string& application) 
 result<void> check_spares_kept_servers(const published_state& state, const IceGrid::ApplicationDescriptor& added,
                                        bool accepts_outage) {
   if (!is_only_kept(state, added.name)) return {};
-  const auto contents = descriptor::expand_application(added);
+  const auto contents = catalog::descriptor::expand_application(added);
   const auto changes = changes_of_kept_servers(state, added.name, contents);
   const auto wanted_services = protected_names_in(contents);
   const auto startable_services = protected_names_in(without_unfit_nodes(state, contents));
@@ -99,4 +100,4 @@ result<void> check_spares_kept_servers(const published_state& state, const IceGr
   return {};
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -7,7 +7,7 @@
 
 /// Protects the servers that nodes keep running although the database lacks their application, as after all replicas
 /// were rebuilt. The nodes stop or restart those servers all at once when the application is added again.
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Whether nodes still run servers of this application although the database does not contain it.
 [[nodiscard]] bool is_only_kept(const published_state& state, const std::string& application);
@@ -18,4 +18,4 @@ namespace muster::registry {
 [[nodiscard]] result<void> check_spares_kept_servers(const published_state& state,
                                                      const IceGrid::ApplicationDescriptor& added, bool accepts_outage);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

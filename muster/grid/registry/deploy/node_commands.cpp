@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 admin_result<const catalog::deployed_server*> find_server(const published_state& state, const std::string& id) {
   if (const auto* server = state.view.state.find_server(id)) return server;
@@ -35,7 +35,7 @@ admin_result<void> check_known_node(const published_state& state, const std::str
                 admin_failure::node_unknown, name);
 }
 
-admin_answer<void> with_audit(service& replica, audit_record record, admin_answer<void> answer) {
+admin_answer<void> with_audit(replica_runtime& replica, audit_record record, admin_answer<void> answer) {
   return [&audit = replica.audit(), record = std::move(record),
           answer = std::move(answer)](const admin_result<void>& outcome) {
     outcome ? audit.add(record) : audit.add(record, fail(outcome.error().cause));
@@ -43,7 +43,7 @@ admin_answer<void> with_audit(service& replica, audit_record record, admin_answe
   };
 }
 
-void command_node(service& replica, const std::string& name, node_protocol::command command,
+void command_node(replica_runtime& replica, const std::string& name, node::protocol::command command,
                   admin_answer<void> answer) {
   if (const auto known = check_known_node(*replica.current(), name); !known) return answer(known);
   replica.nodes().send_promptly(name, std::move(command), [name, answer = std::move(answer)](const auto& outcome) {
@@ -51,7 +51,7 @@ void command_node(service& replica, const std::string& name, node_protocol::comm
   });
 }
 
-void command_server(service& replica, const std::string& id, node_protocol::command command,
+void command_server(replica_runtime& replica, const std::string& id, node::protocol::command command,
                     admin_failure failure_if_refused, admin_answer<void> answer) {
   const auto node = node_of(*replica.current(), id);
   if (!node) return answer(std::unexpected{node.error()});
@@ -65,14 +65,14 @@ void command_server(service& replica, const std::string& id, node_protocol::comm
   replica.nodes().send_promptly(*node, std::move(command), std::move(on_reply));
 }
 
-void start_server(service& replica, const requester& caller, const std::string& id, admin_answer<void> answer) {
-  command_server(replica, id, node_protocol::start_server{id}, admin_failure::server_not_started,
+void start_server(replica_runtime& replica, const requester& caller, const std::string& id, admin_answer<void> answer) {
+  command_server(replica, id, node::protocol::start_server{id}, admin_failure::server_not_started,
                  with_audit(replica, {caller, "start_server", id}, std::move(answer)));
 }
 
-void stop_server(service& replica, const requester& caller, const std::string& id, admin_answer<void> answer) {
-  command_server(replica, id, node_protocol::stop_server{id}, admin_failure::server_not_stopped,
+void stop_server(replica_runtime& replica, const requester& caller, const std::string& id, admin_answer<void> answer) {
+  command_server(replica, id, node::protocol::stop_server{id}, admin_failure::server_not_stopped,
                  with_audit(replica, {caller, "stop_server", id}, std::move(answer)));
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

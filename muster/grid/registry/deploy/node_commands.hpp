@@ -2,11 +2,11 @@
 
 #include <string>
 
-#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/replica_runtime.hpp"
 #include "muster/grid/registry/state/admin_result.hpp"
 
 /// Sends the commands of administrators and rollouts to nodes. Any thread may call these functions.
-namespace muster::registry {
+namespace muster::grid::registry {
 
 [[nodiscard]] admin_result<const catalog::deployed_server*> find_server(const published_state& state,
                                                                         const std::string& id);
@@ -18,14 +18,15 @@ namespace muster::registry {
 [[nodiscard]] std::unexpected<admin_error> not_installed(const std::string& id, const std::string& node);
 
 /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
-[[nodiscard]] admin_answer<void> with_audit(service& replica, audit_record record, admin_answer<void> answer);
+[[nodiscard]] admin_answer<void> with_audit(replica_runtime& replica, audit_record record, admin_answer<void> answer);
 
-void command_node(service& replica, const std::string& name, node_protocol::command command, admin_answer<void> answer);
-void command_server(service& replica, const std::string& id, node_protocol::command command,
+void command_node(replica_runtime& replica, const std::string& name, node::protocol::command command,
+                  admin_answer<void> answer);
+void command_server(replica_runtime& replica, const std::string& id, node::protocol::command command,
                     admin_failure failure_if_refused, admin_answer<void> answer);
 /// Starts a server, and answers when it is active.
-void start_server(service& replica, const requester& caller, const std::string& id, admin_answer<void> answer);
+void start_server(replica_runtime& replica, const requester& caller, const std::string& id, admin_answer<void> answer);
 /// Stops a server, and answers when its process has exited.
-void stop_server(service& replica, const requester& caller, const std::string& id, admin_answer<void> answer);
+void stop_server(replica_runtime& replica, const requester& caller, const std::string& id, admin_answer<void> answer);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 using instance_state = rollout::availability;
@@ -42,20 +42,23 @@ rollout::instance instance_for(const published_state& state, const std::string& 
   if (judged == instance_state::available) return {id, judged};
   const auto* deployed = state.view.state.find_server(id);
   const bool starts_by_itself = deployed != nullptr && deployed->entry.server->activation == "always";
-  const bool is_idle = reported->status.state == node_protocol::server_state::inactive && !starts_by_itself;
+  const bool is_idle = reported->status.state == node::protocol::server_state::inactive && !starts_by_itself;
   return is_idle ? rollout::instance{id, instance_state::idle, "is not running"}
                  : rollout::instance{id, judged, "is starting"};
 }
 
-instance_state availability_of(const published_state& state, const descriptor::adapter_entry& member) {
+instance_state availability_of(const published_state& state, const catalog::descriptor::adapter_entry& member) {
   if (state.view.state.find_server(member.server) == nullptr) {
     const auto* kept = report_of(state, member.server);
-    const bool is_active = kept != nullptr && kept->status.state == node_protocol::server_state::active;
+    const bool is_active = kept != nullptr && kept->status.state == node::protocol::server_state::active;
     return is_active ? instance_state::available : instance_state::unavailable;
   }
-  if (!problems::obstacle_of(member, state.view.state, state.nodes).empty()) return instance_state::unavailable;
+  if (!services::problems::blocker_of(member, state.view.state, state.nodes).empty()) {
+    return instance_state::unavailable;
+  }
   const auto& server = state.view.state.find_server(member.server)->entry;
-  const bool starts_on_demand = server.server->activation == "on-demand" || descriptor::has_session_activation(server);
+  const bool starts_on_demand =
+      server.server->activation == "on-demand" || catalog::descriptor::has_session_activation(server);
   return starts_on_demand || serves(state, server.id) ? instance_state::available : instance_state::starting;
 }
 
@@ -125,7 +128,7 @@ std::vector<rollout::protected_service> protected_services_of(const published_st
   return out;
 }
 
-std::set<std::string> protected_names_in(const descriptor::contents& application) {
+std::set<std::string> protected_names_in(const catalog::descriptor::contents& application) {
   std::set<std::string> names;
   for (const auto& server : application.servers) names.insert(in_lower_case(service_name_of(server)));
   for (const auto& adapter : application.adapters) names.insert(in_lower_case(adapter.replica_group));
@@ -133,4 +136,4 @@ std::set<std::string> protected_names_in(const descriptor::contents& application
   return names;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

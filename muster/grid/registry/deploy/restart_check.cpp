@@ -14,17 +14,17 @@
 #include "muster/grid/registry/deploy/server_steps.hpp"
 #include "muster/grid/registry/state/admin_result.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
-bool is_known_to_be_stopped(const deployment::grid_state& grid, const descriptor::server_entry& server) {
+bool is_known_to_be_stopped(const deployment::grid_state& grid, const catalog::descriptor::server_entry& server) {
   if (grid.nodes.find(server.node) == nullptr) return false;
   const auto* report = grid.servers.find(server.id);
-  return report == nullptr || report->status.state == node_protocol::server_state::inactive;
+  return report == nullptr || report->status.state == node::protocol::server_state::inactive;
 }
 
 /// Whether two of these servers are running, and belong to the same replica group or deployed service.
-bool has_running_peers(const published_state& state, const descriptor::contents& application,
+bool has_running_peers(const published_state& state, const catalog::descriptor::contents& application,
                        const std::vector<std::string>& ids) {
   std::set<std::string_view> running;
   for (const auto& id : ids) {
@@ -42,7 +42,8 @@ bool has_running_peers(const published_state& state, const descriptor::contents&
 
 }  // namespace
 
-std::vector<std::string> servers_to_restart(const published_state& state, const descriptor::difference& servers) {
+std::vector<std::string> servers_to_restart(const published_state& state,
+                                            const catalog::descriptor::difference& servers) {
   auto ids = servers.restarted;
   ids.append_range(servers.changed);
   std::ranges::copy_if(servers.untouched, std::back_inserter(ids),
@@ -55,8 +56,8 @@ update_policy with_staggered_restarts(const published_state& state, const IceGri
   if (policy.restarts != restarts::staggered || policy.rolling_delay || !policy.spares_rollout) return policy;
   const auto* stored = state.view.state.find_application(target.name);
   if (stored == nullptr || stored->rollout) return policy;
-  const auto after = descriptor::expand_application(target);
-  const auto ids = servers_to_restart(state, descriptor::difference_of(*stored->owned, after));
+  const auto after = catalog::descriptor::expand_application(target);
+  const auto ids = servers_to_restart(state, catalog::descriptor::difference_of(*stored->owned, after));
   if (!has_running_peers(state, *stored->owned, ids)) return policy;
   if (!policy.strategy) policy.strategy = catalog::strategy_of(*stored);  // such a sync does not change the strategy
   policy.rolling_delay = policy.strategy->delay;
@@ -79,7 +80,7 @@ result<void> check_no_restart(const published_state& state, std::string_view app
   // Compare only the entries that are in effect (`owned`). They exclude any server, adapter or replica group whose name
   // was already in use.
   const auto& old_contents = *before.find_application(application)->owned;
-  const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->owned);
+  const auto difference = catalog::descriptor::difference_of(old_contents, *after.find_application(application)->owned);
   std::vector<std::string> servers_to_stop;
   for (const auto& server : old_contents.servers) {
     if (std::ranges::binary_search(difference.restarted, server.id)) {
@@ -97,4 +98,4 @@ result<void> check_no_restart(const published_state& state, std::string_view app
               application, servers_to_stop.size() == 1 ? "" : "s", join_truncated(servers_to_stop, ", "));
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

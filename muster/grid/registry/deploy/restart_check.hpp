@@ -10,7 +10,7 @@
 #include "muster/grid/registry/deploy/update_policy.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Fails with `conflict` if `change` would stop servers of `application`; the error message names them. `change` must
 /// be a sync or an update of that application. Also returns the errors of `catalog::apply`.
@@ -23,7 +23,7 @@ namespace muster::registry {
 /// The servers that must restart after a change, so that all of them use their properties. This includes unchanged
 /// servers that are still outdated.
 [[nodiscard]] std::vector<std::string> servers_to_restart(const published_state& state,
-                                                          const descriptor::difference& servers);
+                                                          const catalog::descriptor::difference& servers);
 
 /// Implements `restarts::staggered`. If a sync to `target` would restart several running members of one replica group
 /// or deployed service, returns the policy of a rolling update. Returns any other `policy` as it is, and also that of a
@@ -31,4 +31,4 @@ namespace muster::registry {
 [[nodiscard]] update_policy with_staggered_restarts(const published_state& state,
                                                     const IceGrid::ApplicationDescriptor& target, update_policy policy);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -13,13 +13,13 @@
 #include "muster/grid/registry/deploy/restart_check.hpp"
 #include "muster/grid/registry/deploy/rollout_driver.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr std::size_t driven_rollouts_max = 64;
 constexpr std::size_t announced_user_bytes_max = 256;
 constexpr std::size_t rollout_id_bytes_max = 64;
-constexpr duration takeover_interval = std::chrono::seconds{2};
+constexpr duration adoption_interval = std::chrono::seconds{2};
 
 result<void> check_new_id(const published_state& state, const std::string& id) {
   if (id.size() > rollout_id_bytes_max || !is_word_with("-_", id)) {
@@ -41,7 +41,7 @@ rollout::record record_for(const update_policy& policy, catalog::rollout_kind ki
 
 /// Plans the steps of a rolling update. Refuses any update that would also be refused without a rollout, and an update
 /// that would have to stop the last instance of a service.
-result<rollout::record> plan_update(rollout_coordinator& owner, const service& replica,
+result<rollout::record> plan_update(rollout_coordinator& owner, const replica_runtime& replica,
                                     const rollout_coordinator::shared_descriptor& target, const update_policy& policy) {
   const auto state = replica.current();
   auto after = state->view.state;
@@ -59,12 +59,12 @@ result<rollout::record> plan_update(rollout_coordinator& owner, const service& r
   auto record = record_for(policy, policy.rollout_kind);
   record.applications = {target->name};
   record.revision = before.info->revision;
-  const auto difference = descriptor::difference_of(*before.owned, new_contents);
+  const auto difference = catalog::descriptor::difference_of(*before.owned, new_contents);
   auto ids = difference.added;
   ids.append_range(servers_to_restart(*state, difference));
   const rollout_view grid{owner, target.get()};
   auto planned = rollout::plan(std::move(record), ids, grid);
-  const auto found = planned ? rollout::predict_obstacle(*planned, grid.changes(), grid) : std::nullopt;
+  const auto found = planned ? rollout::predict_blocker(*planned, grid.changes(), grid) : std::nullopt;
   if (found) {
     return fail(errc::conflict, "this update cannot roll out one server at a time, because {}", to_string(*found));
   }
@@ -122,7 +122,7 @@ void rollout_coordinator::restart(const requester& caller, const std::vector<std
     auto planned = rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid);
     // Store a rejected restart as a failed rollout. If the command-line client found no rollout record, it would
     // conclude that it must restart the servers itself.
-    const auto found = planned ? rollout::predict_obstacle(*planned, /*changes=*/{}, grid) : std::nullopt;
+    const auto found = planned ? rollout::predict_blocker(*planned, /*changes=*/{}, grid) : std::nullopt;
     if (found) planned->failure = to_string(*found);
     begin(caller, std::move(planned), /*update=*/{}, answer);
   });
@@ -198,7 +198,7 @@ void rollout_coordinator::resume_ended(const requester& caller, const std::strin
       answer(confirmed ? admin_result<void>{} : registry::refuse(confirmed.error()));
     });
   }
-  auto previous = descriptor::decode_application(last->replaced);
+  auto previous = catalog::descriptor::decode_application(last->replaced);
   if (!previous) return answer(refuse(previous.error()));
   const auto strategy = application->strategy.value_or(catalog::update_strategy{.delay = last->delay});
   if (application->strategy) catalog::choose_ids(*application, strategy.starts_first, *previous);
@@ -222,7 +222,7 @@ void rollout_coordinator::sign(rollout::record& record, const requester& caller)
 }
 
 void rollout_coordinator::refuse_after_barrier(error cause, const done& answer) {
-  replica_.barrier([cause = std::move(cause), answer](const result<replication::serial>& confirmed) {
+  replica_.barrier([cause = std::move(cause), answer](const result<lineage::serial>& confirmed) {
     answer(registry::refuse(confirmed ? cause : confirmed.error()));
   });
 }
@@ -241,16 +241,16 @@ void rollout_coordinator::keep_watching() {
   if (is_closed_) return;
   const auto state = replica_.current();
   const bool has_running = adopt_running(*state);
-  auto deadline = next_takeover_ > replica_.strand().now() ? next_takeover_ : instant_never;
+  auto deadline = next_adoption_ > replica_.strand().now() ? next_adoption_ : instant_never;
   for (const auto& driver : std::vector{drivers_}) {
     driver->advance();
     deadline = std::min(deadline, driver->core().next_deadline());
   }
-  const auto has_news = [this, owner = weak_from_this(), has_running, log = state->view.state.rollouts()] {
+  const auto has_update = [this, owner = weak_from_this(), has_running, log = state->view.state.rollouts()] {
     const auto alive = owner.lock();
     return !alive || has_running || !drivers_.empty() || !replica_.current()->view.state.rollouts().is_same_as(log);
   };
-  replica_.nodes().waiters().add(has_news, deadline, [this, owner = weak_from_this()](const result<void>& waited) {
+  replica_.nodes().waiters().add(has_update, deadline, [this, owner = weak_from_this()](const result<void>& waited) {
     if (const auto alive = owner.lock()) waited ? keep_watching() : close();
   });
 }
@@ -258,7 +258,7 @@ void rollout_coordinator::keep_watching() {
 bool rollout_coordinator::adopt_running(const published_state& state) {
   const auto now = replica_.strand().now();
   const bool is_able = state.accepts_changes && state.is_serving && state.is_writable() &&
-                       !state.may_have_been_replaced() && now >= next_takeover_;
+                       !state.may_have_been_replaced() && now >= next_adoption_;
   bool has_running = false;
   for (const auto& [stored, key] : in_order(state.view.state.rollouts())) {
     if (stored->stage != catalog::rollout_stage::running) continue;
@@ -268,7 +268,7 @@ bool rollout_coordinator::adopt_running(const published_state& state) {
     if (!stored->is_restart() && (application == nullptr || !application->rollout)) continue;
     auto record = *stored;
     record.was_taken_over = true;
-    next_takeover_ = now + takeover_interval;
+    next_adoption_ = now + adoption_interval;
     changes_->dependencies().log.write(event{severity::info, "rollout_taken_over"}
                                            .with("application", record.applications.front())
                                            .with("message", progress_text(record)));
@@ -348,4 +348,4 @@ rollout_coordinator::shared_driver rollout_coordinator::driver_for(const std::st
   return found;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

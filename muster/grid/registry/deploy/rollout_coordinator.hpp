@@ -10,7 +10,7 @@
 #include "muster/grid/registry/deploy/disruption_guard.hpp"
 #include "muster/grid/rollout/effect.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Owns the master's rollouts. It creates a `rollout_driver` for each new rollout, and for each rollout that a former
 /// master has left running. Create it in a `shared_ptr`.
@@ -34,7 +34,7 @@ class rollout_coordinator : public std::enable_shared_from_this<rollout_coordina
                const done& answer);
   /// Resumes or undoes an interrupted rollout, or joins one that is running.
   void resume(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
-  /// Enables the takeover of rollouts: whenever this replica becomes the master, it continues those that a former
+  /// Enables the adoption of rollouts: whenever this replica becomes the master, it continues those that a former
   /// master left running.
   void take_over();
   /// Leaves the running rollouts to the next master. Call it before this process stops any server, because a stopped
@@ -68,7 +68,8 @@ class rollout_coordinator : public std::enable_shared_from_this<rollout_coordina
   /// Marks a rollout's record as running, and sets its user and term. The record gets an id only if all replicas are
   /// new enough to store rollout records.
   void sign(rollout::record& record, const requester& caller) const;
-  /// Delivers a refusal that depends on the published state, once `service::barrier` shows that this state is current.
+  /// Delivers a refusal that depends on the published state, once `replica_runtime::barrier` shows that this state is
+  /// current.
   void refuse_after_barrier(error cause, const done& answer);
 
   void keep_watching();
@@ -84,13 +85,13 @@ class rollout_coordinator : public std::enable_shared_from_this<rollout_coordina
   [[nodiscard]] shared_driver driver_for(const std::string& application) const;
 
   const std::shared_ptr<application_changes> changes_;
-  service& replica_{changes_->dependencies().service};
+  replica_runtime& replica_{changes_->dependencies().runtime};
   disruption_guard disruptions_{replica_, *this};
   std::vector<shared_driver> drivers_;
   /// The earliest time of the next attempt to take over running rollouts. It keeps a master that cannot store changes
   /// from retrying in a tight loop.
-  instant next_takeover_{instant::min()};
+  instant next_adoption_{instant::min()};
   bool is_closed_{false};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

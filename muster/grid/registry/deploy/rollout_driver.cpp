@@ -5,7 +5,7 @@
 #include "muster/grid/registry/deploy/node_commands.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 rollout_driver::rollout_driver(rollout_coordinator& owner, requester caller, rollout::record progress,
                                catalog::rollout update)
@@ -66,7 +66,7 @@ void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
     if (core_.is_superseded(wanted)) return succeed();
     switch (wanted.what) {
       case action::ping_nodes:
-        return command_node(replica_, name, node_protocol::ping_node{}, [succeed](const auto&) { succeed(); });
+        return command_node(replica_, name, node::protocol::ping_node{}, [succeed](const auto&) { succeed(); });
       case action::check_target: return check(rollout::direction::forward);
       case action::check_previous: return check(rollout::direction::back);
       case action::withdraw: return withdraw(replica_, name, wanted.time, succeed);
@@ -84,10 +84,9 @@ void rollout_driver::store(const rollout::effect& wanted, const done& then) {
   const auto logged = std::make_shared<rollout::record>(*wanted.progress);
   logged->term = term_.number;
   if (wanted.what == rollout::action::store_record) {  // this changes no application, so it needs no update lock
-    return changes_.propose(caller_, catalog::record_rollout{logged},
-                            [then](const result<replication::serial>& outcome) {
-                              then(outcome ? admin_result<void>{} : refuse(outcome.error()));
-                            });
+    return changes_.propose(caller_, catalog::record_rollout{logged}, [then](const result<lineage::serial>& outcome) {
+      then(outcome ? admin_result<void>{} : refuse(outcome.error()));
+    });
   }
   update_policy policy;
   catalog::change change = catalog::remove_rollout{update_.target->name};
@@ -170,4 +169,4 @@ const catalog::application* rollout_driver::application_in(const published_state
   return found != nullptr && found->row_key == row_key_ && found->info->revision == record().revision ? found : nullptr;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

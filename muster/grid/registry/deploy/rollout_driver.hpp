@@ -5,11 +5,12 @@
 #include <vector>
 
 #include "muster/grid/registry/deploy/rollout_view.hpp"
-#include "muster/grid/rollout/machine.hpp"
+#include "muster/grid/rollout/state_machine.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-/// Carries out the effects of one `rollout::machine` on the master's strand, and answers the operators who wait for it.
+/// Carries out the effects of one `rollout::state_machine` on the master's strand, and answers the operators who wait
+/// for it.
 class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
  public:
   using done = admin_answer<void>;
@@ -18,7 +19,7 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   rollout_driver(rollout_coordinator& owner, requester caller, rollout::record progress, catalog::rollout update);
 
   /// The rollout's state machine. Call `advance` after passing it any input.
-  [[nodiscard]] rollout::machine& core() noexcept { return core_; }
+  [[nodiscard]] rollout::state_machine& core() noexcept { return core_; }
   /// Adds an operator's request to this rollout. `answer` is called when the rollout has ended, or when this master has
   /// stopped running it.
   void join(const requester& caller, rollout::goal wanted, const done& answer);
@@ -43,18 +44,18 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
 
   rollout_coordinator& owner_;
   application_changes& changes_{owner_.changes()};
-  service& replica_{changes_.dependencies().service};
+  replica_runtime& replica_{changes_.dependencies().runtime};
   executor& strand_{replica_.strand()};
-  const replication::term term_{replica_.current()->term};
+  const lineage::term term_{replica_.current()->term};
   /// The operator on whose behalf the steps run. If another operator undoes the rollout, this changes, but the user in
   /// the stored rollout record does not.
   requester caller_;
   const catalog::rollout update_;
   const rollout_view view_;
-  rollout::machine core_;
+  rollout::state_machine core_;
   std::uint64_t row_key_{0};
   std::string announced_wait_;
   std::vector<std::pair<rollout::goal, done>> waiters_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -8,7 +8,7 @@
 #include "muster/grid/registry/deploy/protected_services.hpp"
 #include "muster/grid/registry/deploy/server_steps.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 rollout_view::rollout_view(rollout_coordinator& owner, const IceGrid::ApplicationDescriptor* target,
                            const rollout_driver* driver)
@@ -16,8 +16,8 @@ rollout_view::rollout_view(rollout_coordinator& owner, const IceGrid::Applicatio
   if (target == nullptr) return;
   const auto state = replica_.current();
   const auto& previous = state->view.state.find_application(target->name)->info->descriptor;
-  const auto before = descriptor::expand_application(previous);
-  const auto after = descriptor::expand_application(*target);
+  const auto before = catalog::descriptor::expand_application(previous);
+  const auto after = catalog::descriptor::expand_application(*target);
   for (const auto& one : before.servers) previous_.emplace(one.id, one);
   for (const auto& one : after.servers) target_.emplace(one.id, one);
   kept_services_[rollout::direction::back] = protected_names_in(before);
@@ -38,8 +38,8 @@ rollout::scope rollout_view::changes() const {
   return out;
 }
 
-const descriptor::server_entry* rollout_view::entry_after(const published_state& state, const std::string& id,
-                                                          rollout::direction way) const {
+const catalog::descriptor::server_entry* rollout_view::entry_after(const published_state& state, const std::string& id,
+                                                                   rollout::direction way) const {
   const auto& entries = way == rollout::direction::forward ? target_ : previous_;
   if (const auto found = entries.find(id); found != entries.end()) return &found->second;
   const auto* deployed = state.view.state.find_server(id);
@@ -59,7 +59,7 @@ rollout::server_view rollout_view::server(const std::string& id) const {
   out.is_reported = true;
   out.is_disabled = !status.is_enabled;
   out.serves = serves(*state, id);
-  out.is_faulty = !problems::examine_server(*reported).empty();
+  out.is_faulty = !services::problems::examine_server(*reported).empty();
   out.is_starting = !out.serves && !out.is_faulty && !out.is_disabled && !is_down(*state, reported->node) &&
                     registry::should_run(*state, id, /*was_running=*/status.pid != 0, /*is_wanted=*/false);
   out.is_outdated = is_outdated(*state, id);
@@ -107,4 +107,4 @@ bool rollout_view::may_lack_steps(const rollout::record& progress) const {
   return state->origin.last_forced_term > progress.term;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

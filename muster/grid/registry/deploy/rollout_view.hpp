@@ -7,7 +7,7 @@
 #include "muster/grid/registry/deploy/rollout_coordinator.hpp"
 #include "muster/grid/rollout/plan.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Shows a rollout the state of the grid: the replica's current state, plus the servers of the descriptor that is being
 /// deployed.
@@ -20,8 +20,9 @@ class rollout_view final : public rollout::grid_view {
 
   [[nodiscard]] rollout::scope changes() const;
   /// The server's entry after a step in direction `way`. Null if the server does not exist after that step.
-  [[nodiscard]] const descriptor::server_entry* entry_after(const published_state& state, const std::string& id,
-                                                            rollout::direction way) const;
+  [[nodiscard]] const catalog::descriptor::server_entry* entry_after(const published_state& state,
+                                                                     const std::string& id,
+                                                                     rollout::direction way) const;
 
   [[nodiscard]] rollout::server_view server(const std::string& id) const override;
   [[nodiscard]] rollout::node_state node(const std::string& name) const override;
@@ -33,13 +34,13 @@ class rollout_view final : public rollout::grid_view {
 
  private:
   rollout_coordinator& owner_;
-  const service& replica_{owner_.changes().dependencies().service};
+  const replica_runtime& replica_{owner_.changes().dependencies().runtime};
   const rollout_driver* const driver_;
-  std::map<std::string, descriptor::server_entry> previous_;
-  std::map<std::string, descriptor::server_entry> target_;
+  std::map<std::string, catalog::descriptor::server_entry> previous_;
+  std::map<std::string, catalog::descriptor::server_entry> target_;
   /// The names of the services and replica groups that exist once the update has completed (`forward`) or was rolled
   /// back (`back`). Only their outages can block the rollout.
   std::map<rollout::direction, std::set<std::string>> kept_services_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

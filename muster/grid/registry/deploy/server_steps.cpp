@@ -1,6 +1,7 @@
 #include "muster/grid/registry/deploy/server_steps.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/node/protocol/peer_texts.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -8,7 +9,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 std::int64_t last_failure_time(const published_state& state, const std::string& server) {
@@ -16,28 +17,29 @@ std::int64_t last_failure_time(const published_state& state, const std::string& 
   return reported != nullptr ? reported->status.condition.last_failure.time_ms : 0;
 }
 
-void fail_soon(service& replica, const std::string& message, const admin_answer<void>& answer) {
+void fail_soon(replica_runtime& replica, const std::string& message, const admin_answer<void>& answer) {
   replica.strand().post([answer, message] { answer(registry::refuse({errc::conflict, message})); });
 }
 
-void explain_failure(service& replica, const std::string& server, const error& cause, std::int64_t since_ms,
+void explain_failure(replica_runtime& replica, const std::string& server, const error& cause, std::int64_t since_ms,
                      const admin_answer<void>& answer) {
   const auto state = replica.current();
   const auto* reported = state->nodes.servers.find(server);
-  const auto found = reported != nullptr ? problems::examine_server(*reported) : problems::findings{};
+  const auto found =
+      reported != nullptr ? services::problems::examine_server(*reported) : services::problems::findings{};
   if (found.empty()) {
     const auto message = fmt::format("server '{}' does not serve: {}", server, cause.message);
     return fail_with_last_lines(replica, server, message, since_ms, answer);
   }
-  const auto& [kind, message] = found.front();
+  const auto& [kind, summary, secret_detail] = found.front();
   const auto& failure = reported->status.condition.last_failure;
-  if (kind == problems::kind::server_check_failed) {
-    return fail_with_last_lines(replica, server, message, failure.time_ms, answer);
+  if (kind == services::problems::kind::server_check_failed) {
+    return fail_with_last_lines(replica, server, summary, failure.time_ms, answer);
   }
   // The problem of a failed process includes its output, once the node has read that.
-  const bool is_complete = kind == problems::kind::installation_failed || !failure.output.empty();
-  is_complete ? fail_soon(replica, message, answer)
-              : fail_with_last_lines(replica, server, message, /*since_ms=*/0, answer);
+  const bool is_complete = kind == services::problems::kind::installation_failed || !failure.output.empty();
+  is_complete ? fail_soon(replica, services::problems::write_failure({summary, secret_detail}), answer)
+              : fail_with_last_lines(replica, server, summary, /*since_ms=*/0, answer);
 }
 
 /// Returns a message if the server fails its check, or has failed after `failure_time_ms` (by its node's clock).
@@ -80,24 +82,24 @@ struct server_batch : std::enable_shared_from_this<server_batch> {
 bool runs_or_fails(const published_state& state, const std::string& server) {
   const auto* reported = state.nodes.servers.find(server);
   if (reported == nullptr) return false;
-  if (!problems::examine_server(*reported).empty()) return true;
-  return reported->status.pid != 0 && reported->status.state != node_protocol::server_state::deactivating;
+  if (!services::problems::examine_server(*reported).empty()) return true;
+  return reported->status.pid != 0 && reported->status.state != node::protocol::server_state::deactivating;
 }
 
 bool serves(const published_state& state, const std::string& server) {
   const auto* reported = state.nodes.servers.find(server);
   if (reported == nullptr || is_down(state, reported->node)) return false;
   const auto& status = reported->status;
-  return status.state == node_protocol::server_state::active && !status.condition.awaits_check &&
+  return status.state == node::protocol::server_state::active && !status.condition.awaits_check &&
          status.condition.check_failure.empty();
 }
 
 bool is_outdated(const published_state& state, const std::string& server) {
   const auto* reported = state.nodes.servers.find(server);
-  return reported != nullptr && node_protocol::says_server_is_outdated(reported->status.warning);
+  return reported != nullptr && node::protocol::says_server_is_outdated(reported->status.warning);
 }
 
-std::string_view service_name_of(const descriptor::server_entry& server) {
+std::string_view service_name_of(const catalog::descriptor::server_entry& server) {
   std::string_view name;
   for (const auto& property : server.server->propertySet.properties) {
     if (property.name == "Muster.Service.Name") name = property.value;
@@ -136,7 +138,8 @@ bool has_failing_disk(const published_state& state, const std::string& node) {
   return found != nullptr && found->condition.daemon.has_failing_disk();
 }
 
-void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer) {
+void check_next_start(replica_runtime& replica, const catalog::descriptor::server_entry& next,
+                      const admin_answer<void>& answer) {
   const auto conclude = [&strand = replica.strand(), answer, id = next.id, node = next.node](result<void> checked) {
     if (!checked) {
       checked.error().message.insert(
@@ -153,14 +156,14 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
   if (!node->may_run_programs) {
     return conclude(fail(errc::unavailable, "the node's certificate does not allow it to run programs"));
   }
-  auto plan = descriptor::make_plan(next, node->facts, state->nodes.owner_of(next.id));
+  auto plan = catalog::descriptor::make_plan(next, node->facts, state->nodes.owner_of(next.id));
   if (!plan) return conclude(fail(plan.error()));
-  replica.nodes().send(next.node, node_protocol::check_start{*std::move(plan)}, [conclude](const auto& outcome) {
+  replica.nodes().send(next.node, node::protocol::check_start{*std::move(plan)}, [conclude](const auto& outcome) {
     conclude(outcome ? result<void>{} : fail(outcome.error().cause));
   });
 }
 
-void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
+void withdraw(replica_runtime& replica, const std::string& server, duration delay, const std::function<void()>& then) {
   const auto state = replica.current();
   auto& strand = replica.strand();
   const auto* reported = state->nodes.servers.find(server);
@@ -168,11 +171,11 @@ void withdraw(service& replica, const std::string& server, duration delay, const
     strand.post(then);
     return;
   }
-  replica.nodes().send(reported->node, node_protocol::withdraw_server{server, delay},
+  replica.nodes().send(reported->node, node::protocol::withdraw_server{server, delay},
                        [&strand, then](const deployment::request_outcome&) { strand.post(then); });
 }
 
-void reinstate(service& replica, const std::string& server, const std::function<void()>& then) {
+void reinstate(replica_runtime& replica, const std::string& server, const std::function<void()>& then) {
   if (!serves(*replica.current(), server)) {
     replica.strand().post(then);
     return;
@@ -187,7 +190,8 @@ void reinstate(service& replica, const std::string& server, const std::function<
   });
 }
 
-void await_ready(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
+void await_ready(replica_runtime& replica, const std::string& server, duration stable_time,
+                 const admin_answer<void>& answer) {
   const auto since_ms = last_failure_time(*replica.current(), server);
   const auto conclude = [=, &replica](const deployment::request_outcome& outcome) {
     if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: the server is already active
@@ -198,10 +202,11 @@ void await_ready(service& replica, const std::string& server, duration stable_ti
   const auto state = replica.current();
   const auto* deployed = state->view.state.find_server(server);
   if (deployed == nullptr) return conclude({});
-  replica.nodes().send(deployed->entry.node, node_protocol::await_server_ready{server}, conclude);
+  replica.nodes().send(deployed->entry.node, node::protocol::await_server_ready{server}, conclude);
 }
 
-void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
+void observe(replica_runtime& replica, const std::string& server, duration stable_time,
+             const admin_answer<void>& answer) {
   const auto passed = replica.current();
   const auto* reported = passed->nodes.servers.find(server);
   if (stable_time == duration{} || reported == nullptr || !reported->status.is_enabled) return answer({});
@@ -229,13 +234,13 @@ void observe(service& replica, const std::string& server, duration stable_time, 
                                 conclude);
 }
 
-void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
+void fail_with_last_lines(replica_runtime& replica, const std::string& server, const std::string& message,
                           std::int64_t since_ms, const admin_answer<void>& answer) {
   const auto state = replica.current();
   const auto* reported = state->nodes.servers.find(server);
   if (reported == nullptr || is_down(*state, reported->node)) return fail_soon(replica, message, answer);
   const auto conclude = [=, &replica](const deployment::request_outcome& read) {
-    const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
+    const auto* chunk = read ? std::get_if<node::protocol::file_chunk>(&*read) : nullptr;
     std::string lines = chunk != nullptr ? chunk->text : "";
     // Prefer the output in the node's failure report, because after a crash the lines just read may come from the
     // restarted process.
@@ -244,10 +249,10 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
       const auto& failure = now->status.condition.last_failure;
       if (failure.time_ms > since_ms) lines = failure.output;
     }
-    fail_soon(replica, problems::with_output(message, lines), answer);
+    fail_soon(replica, services::problems::write_failure({message, services::problems::output_detail(lines)}), answer);
   };
-  const node_protocol::file_read read{node_protocol::file_kind::log, std::string{node_protocol::last_lines_log}};
-  replica.nodes().send(reported->node, node_protocol::inspect{server, read}, conclude);
+  const node::protocol::file_read read{node::protocol::file_kind::log, std::string{node::protocol::last_lines_log}};
+  replica.nodes().send(reported->node, node::protocol::inspect{server, read}, conclude);
 }
 
 void for_all_servers(std::vector<std::string> servers, server_step step, admin_answer<void> answer, executor& strand) {
@@ -259,4 +264,4 @@ void for_all_servers(std::vector<std::string> servers, server_step step, admin_a
   strand.post([batch] { batch->advance(); });
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

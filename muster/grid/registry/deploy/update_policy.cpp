@@ -5,14 +5,15 @@
 #include "muster/grid/catalog/descriptor/copies.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 std::optional<catalog::update_strategy> update_policy::strategy_to_store(
     const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const {
   auto wanted = strategy;
   // If no strategy is given, derive one from the rolling update's options. Do not do so for an application of `muster
   // run`: that command also uses rollouts merely to scale, and passes its strategy explicitly.
-  if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update && !descriptor::has_copies(target)) {
+  if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update &&
+      !catalog::descriptor::has_copies(target)) {
     wanted = {.delay = *rolling_delay, .stable_time = stable_time};
   }
   // Do not store the default strategy if it would apply anyway.
@@ -34,4 +35,4 @@ std::string tag_of(const catalog::application* stored) {
   return stored != nullptr ? fmt::format("{}-{}", stored->info->revision, stored->info->updateTime) : "none";
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

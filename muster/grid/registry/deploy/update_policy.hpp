@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/application.hpp"
 #include "muster/grid/catalog/rollout_log.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Whether a change of an application stops servers.
 enum class restarts : std::uint8_t {
@@ -36,8 +36,7 @@ struct update_policy {
   /// With `waits` or `rolling_delay`: the servers of a node that is down are skipped. A rollout may then also restart
   /// the last available instance of a service.
   bool allows_down_nodes{false};
-  /// If set, the change fails unless the application's version tag (`tag_of`) still has this value. It may be set only
-  /// together with `is_reviewed`, or for a rolling update.
+  /// If set, the change fails unless the application's version tag (`tag_of`) still has this value.
   std::optional<std::string> expected_tag{};
   /// The nodes keep the data of the servers that the change removes.
   bool keeps_data{false};
@@ -60,4 +59,4 @@ struct update_policy {
 /// A version tag that changes with each change of the application's descriptor. Returns "none" for null.
 [[nodiscard]] std::string tag_of(const catalog::application* stored);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -4,7 +4,7 @@
 
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr duration end_event_interval = std::chrono::minutes{10};
@@ -14,7 +14,7 @@ constexpr int end_events_in_a_row = 5;
 
 void exit_recorder::turn(const deployment::reported_server_map& reported, const catalog::state& stored, instant now) {
   if (!reported.is_same_as(reported_)) {
-    observation::for_each_difference(reported_, reported, [&](const auto* before, const auto* server) {
+    deployment::observation::for_each_difference(reported_, reported, [&](const auto* before, const auto* server) {
       if (server != nullptr) note(*server, /*was_reported=*/before != nullptr);
     });
     reported_ = reported;
@@ -50,4 +50,4 @@ void exit_recorder::record(const std::string& id, instant now) {
       std::max(known.allowed_at, now - (end_events_in_a_row - 1) * end_event_interval) + end_event_interval;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,7 +9,7 @@
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/registry/state/audit_trail.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Records unexpected exits of servers in the audit trail. After a burst of a few events, a server is limited to one
 /// event every ten minutes, which counts the exits since the previous event. Use it only on the strand.
@@ -25,7 +25,7 @@ class exit_recorder {
  private:
   struct server_ends {
     std::string node{};
-    node_protocol::unexpected_exits seen{};
+    node::protocol::unexpected_exits seen{};
     std::uint32_t unrecorded{0};
     instant allowed_at{instant::min()};  ///< the earliest time at which another exit may be recorded
   };
@@ -40,4 +40,4 @@ class exit_recorder {
   std::set<std::pair<instant, std::string>> due_;  ///< the servers with unrecorded exits
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -2,7 +2,7 @@
 
 #include "muster/grid/registry/nodes/exit_recorder.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 using namespace std::chrono_literals;
@@ -21,7 +21,7 @@ TEST(a_crash_loop, does_not_flood_the_event_log_and_no_end_is_lost) {
   audit_trail audit{strand, [&](auto records) { events.insert(events.end(), records.begin(), records.end()); }};
   exit_recorder recorder{audit, /*started_ms=*/0};
   deployment::reported_server_map reported;
-  node_protocol::server_status status;
+  node::protocol::server_status status;
   status.id = "web-1";
   for (int second = 1; second <= 100; ++second) {
     status.ends.add(second, "exit code 3");
@@ -40,4 +40,4 @@ TEST(a_crash_loop, does_not_flood_the_event_log_and_no_end_is_lost) {
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -5,11 +5,11 @@
 #include <string>
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 struct node_search {
-  node_protocol::command registration;
+  node::protocol::command registration;
   std::set<std::string> remaining_nodes;
   registration_outcome refusal;
   registration_done done;
@@ -19,7 +19,7 @@ std::set<std::string> nodes_that_may_be_ahead(const deployment::grid_state& grid
   std::set<std::string> names;
   for (const auto& server : grid.leaving_servers) names.insert(server.node);
   for (const auto& server : grid.servers) {
-    if (server.status.state == node_protocol::server_state::activating) names.insert(server.node);
+    if (server.status.state == node::protocol::server_state::activating) names.insert(server.node);
   }
   std::erase_if(names, [&](const std::string& name) {
     const auto* node = grid.activity.nodes.find(name);
@@ -40,7 +40,7 @@ void ask_next_node(node_registry& nodes, const std::shared_ptr<node_search>& sea
   });
 }
 
-registration_done with_node_search(node_protocol::command registration, const std::string& only_node,
+registration_done with_node_search(node::protocol::command registration, const std::string& only_node,
                                    const state_source& current, node_registry& nodes, registration_done done) {
   return [registration = std::move(registration), only_node, current, &nodes,
           done = std::move(done)](const registration_outcome& outcome) {
@@ -59,15 +59,15 @@ registration_done with_node_fallback(const adapter_registration& registration, c
   // process after a new one has started, and must not remove the new process's endpoints.
   if (registration.proxy.is_null()) return done;
   // The server id is empty, so the node looks for the server that has this adapter.
-  return with_node_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, only_node,
+  return with_node_search(node::protocol::register_adapter{"", registration.adapter_id, registration.proxy}, only_node,
                           current, nodes, std::move(done));
 }
 
 registration_done with_node_fallback(const process_registration& registration, const std::string& only_node,
                                      const state_source& current, node_registry& nodes, registration_done done) {
   if (registration.process.is_null()) return done;
-  return with_node_search(node_protocol::register_process{registration.server_id, registration.process}, only_node,
+  return with_node_search(node::protocol::register_process{registration.server_id, registration.process}, only_node,
                           current, nodes, std::move(done));
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -4,7 +4,7 @@
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/registry/state/registration.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// A node can start a server before a slave has received the change that deploys the server. The slave would then
 /// refuse the server's registration. To prevent that, these functions return a wrapper of `done`. When the wrapper gets
@@ -18,4 +18,4 @@ namespace muster::registry {
                                                    const std::string& only_node, const state_source& current,
                                                    node_registry& nodes, registration_done done);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -7,15 +7,15 @@
 #include "muster/grid/node/protocol/histories.hpp"
 #include "muster/grid/registry/state/command_age.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
-deployment::replica_state to_replica_state(const published_state& state, const replication::history& history) {
+deployment::replica_state to_replica_state(const published_state& state, const lineage::history& history) {
   deployment::replica_state replica{
       .catalog = state.view.state, .is_serving = state.is_serving, .accepts_changes = state.accepts_changes};
   replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
   replica.status.log_position = {history.database, history.terms.current().number, history.last.value()};
-  replica.status.terms = node_protocol::terms_of(history);
+  replica.status.terms = node::protocol::terms_of(history);
   for (const auto& endpoints : state.replicas->replicas) {
     replica.status.replicas.push_back({endpoints.published.name, endpoints.published.internal});
   }
@@ -32,29 +32,30 @@ void run_callback(Callbacks& callbacks, deployment::ticket ticket, Outcome outco
 
 }  // namespace
 
-node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
+node_registry::node_registry(executor& strand, event_log& log, daemon::metrics::registry_metrics& metrics,
                              deployment::options options, grid_state_observer publish, session_observer for_agents,
-                             news_observer on_news)
+                             node_update_observer on_node_update)
     : strand_{strand},
       log_{log},
       metrics_{metrics},
       publish_{std::move(publish)},
       for_agents_{std::move(for_agents)},
-      on_news_{std::move(on_news)},
+      on_node_update_{std::move(on_node_update)},
       tracker_{std::make_unique<deployment::node_tracker>(std::move(options))} {}
 
 node_registry::~node_registry() = default;
 
 // --- Calls from any thread ---
 
-void node_registry::handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message) {
+void node_registry::handle_message(node::protocol::link_id link, trust::peer origin,
+                                   node::protocol::to_replica message) {
   strand_.post([this, link, origin = std::move(origin), message = std::move(message)]() mutable {
     tracker_->handle_message(link, std::move(origin), std::move(message), strand_.now());
     if (publishes_steps_) perform(tracker_->poll_ready(strand_.now()));
   });
 }
 
-void node_registry::handle_closed(node_protocol::link_id link) {
+void node_registry::handle_closed(node::protocol::link_id link) {
   strand_.post([this, link] { tracker_->handle_closed(link, strand_.now()); });
 }
 
@@ -70,14 +71,14 @@ void node_registry::post_request(request_done done, Start start) {
       std::unexpected{deployment::request_failure{deployment::failure_origin::replica, std::move(posted).error()}});
 }
 
-void node_registry::send(std::string node, node_protocol::command command, request_done done) {
+void node_registry::send(std::string node, node::protocol::command command, request_done done) {
   post_request(std::move(done),
                [this, node = std::move(node), command = std::move(command)](deployment::ticket ticket) mutable {
                  tracker_->handle_request(ticket, node, std::move(command), strand_.now());
                });
 }
 
-void node_registry::send_promptly(std::string node, node_protocol::command command, request_done done) {
+void node_registry::send_promptly(std::string node, node::protocol::command command, request_done done) {
   post_request(std::move(done), [this, node = std::move(node), command = std::move(command),
                                  asked_at = strand_.now()](deployment::ticket ticket) mutable {
     auto is_recent = check_command_age(strand_.now() - asked_at);
@@ -87,7 +88,7 @@ void node_registry::send_promptly(std::string node, node_protocol::command comma
   });
 }
 
-void node_registry::set_owner(std::string server, descriptor::server_owner owner) {
+void node_registry::set_owner(std::string server, catalog::descriptor::server_owner owner) {
   strand_.post([this, server = std::move(server), owner = std::move(owner)] {
     tracker_->handle_owner_changed(server, owner, strand_.now());
   });
@@ -109,7 +110,7 @@ void node_registry::set_update_style(deployment::update_style style) {
   strand_.post([this, style = std::move(style)] { tracker_->set_update_style(style); });
 }
 
-void node_registry::await_applied(replication::serial serial, rollout_done done) {
+void node_registry::await_applied(lineage::serial serial, rollout_done done) {
   auto shared_done = std::make_shared<rollout_done>(std::move(done));
   const bool posted = strand_.post([this, serial, shared_done] {
     rollouts_.emplace(++last_ticket_, std::move(*shared_done));
@@ -120,7 +121,7 @@ void node_registry::await_applied(replication::serial serial, rollout_done done)
 
 // --- Calls on the strand ---
 
-void node_registry::turn(const std::shared_ptr<const published_state>& state, const replication::history& history) {
+void node_registry::turn(const std::shared_ptr<const published_state>& state, const lineage::history& history) {
   const bool is_term_replicated = history.terms.term_of(history.replicated) == history.terms.current();
   if (std::exchange(was_term_replicated_, is_term_replicated) != is_term_replicated || state != last_state_) {
     last_state_ = state;
@@ -151,7 +152,7 @@ void node_registry::perform(deployment::ready effects) {
   for (auto& [ticket, outcome] : effects.answers) run_callback(requests_, ticket, std::move(outcome));
   for (auto& [ticket, outcome] : effects.rollouts) run_callback(rollouts_, ticket, std::move(outcome));
   for (const auto& happened : effects.for_agents) for_agents_(happened);
-  for (const auto& news : effects.news) on_news_(news);
+  for (const auto& update : effects.node_updates) on_node_update_(update);
 }
 
 void node_registry::update_metrics(const deployment::ready& effects) {
@@ -172,4 +173,4 @@ void node_registry::update_metrics(const deployment::ready& effects) {
   }
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/node/configuration.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 bool has_host(const catalog::encoded_proxy& proxy, const std::string& host) {
@@ -17,25 +17,25 @@ bool has_host(const catalog::encoded_proxy& proxy, const std::string& host) {
 }
 
 /// Whether the server is configured to use its agent's local locator, and so has no reason to call a replica.
-bool registers_at_agent(const descriptor::server_entry& server, const published_state& state) {
+bool registers_at_agent(const catalog::descriptor::server_entry& server, const published_state& state) {
   const auto* node = state.nodes.nodes.find(server.node);
   const auto* host = state.services.find_host(server.node);
   if (node == nullptr || host == nullptr || host->role == catalog::host_role::external) return false;
-  const auto plan = descriptor::make_plan(server, node->facts, state.nodes.owner_of(server.id));
-  return plan && grid_node::uses_local_locator(*plan, {.local_locator = "the agent's"});
+  const auto plan = catalog::descriptor::make_plan(server, node->facts, state.nodes.owner_of(server.id));
+  return plan && node::uses_local_locator(*plan, {.local_locator = "the agent's"});
 }
 
 /// Whether the caller at `host` could be the server itself, running in a container. Such a server may call from any
 /// address. So any host may make the first registration, but later ones must come from a host of the registered
 /// endpoints.
-bool may_be_container(const std::string& host, const descriptor::server_entry& server, const std::string& adapter,
-                      const published_state& state) {
+bool may_be_container(const std::string& host, const catalog::descriptor::server_entry& server,
+                      const std::string& adapter, const published_state& state) {
   if (registers_at_agent(server, state)) return false;
   const auto* reported = state.nodes.servers.find(server.id);
   if (reported == nullptr) return true;
   const auto& status = reported->status;
-  if (adapter.empty()) return status.state != node_protocol::server_state::active;
-  const auto active = std::ranges::find(status.adapters, adapter, &node_protocol::active_adapter::id);
+  if (adapter.empty()) return status.state != node::protocol::server_state::active;
+  const auto active = std::ranges::find(status.adapters, adapter, &node::protocol::active_adapter::id);
   return active == status.adapters.end() || has_host(active->proxy, host);
 }
 
@@ -43,7 +43,7 @@ bool may_be_container(const std::string& host, const descriptor::server_entry& s
 
 bool is_machine(const registrant& caller, const trust::machine_table& machines) { return machines.has(caller.name); }
 
-registration_outcome may_speak_for(const registrant& caller, const descriptor::server_entry& server,
+registration_outcome may_speak_for(const registrant& caller, const catalog::descriptor::server_entry& server,
                                    const std::string& adapter, const published_state& state,
                                    const trust::machine_table& machines) {
   if (caller.name == server.node) return {};
@@ -67,4 +67,4 @@ registration_outcome may_speak_for(const registrant& caller, const descriptor::s
                    caller.address)}};
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

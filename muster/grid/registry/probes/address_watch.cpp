@@ -5,7 +5,7 @@
 #include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 namespace {
 
 /// Returns the first published address that belongs to this machine. Returns an empty string if there is none, for
@@ -41,4 +41,4 @@ void address_watch::look() {
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

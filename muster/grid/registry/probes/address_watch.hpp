@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
 /// Checks once a second whether the machine still has a replica's address. It watches the first published address that
 /// belongs to the machine, ignoring loopback and container bridges. While that address is missing, the replica
@@ -36,4 +36,4 @@ class address_watch {
   os::strand strand_{{.name = "address"}};
 };
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

@@ -12,35 +12,35 @@
 #include "muster/grid/daemon/http/redirect.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 namespace {
 
-using descriptor::check_protocol;
+using catalog::descriptor::check_protocol;
 
 constexpr int redirects_max = 10;
 
-bool is_grpc(const descriptor::health_check& target) {
+bool is_grpc(const catalog::descriptor::health_check& target) {
   return target.protocol == check_protocol::grpc || target.protocol == check_protocol::grpcs;
 }
 
-void aim_at(const descriptor::health_check& target, os::port_check& request) {
+void aim_at(const catalog::descriptor::health_check& target, daemon::port_check& request) {
   request.host = target.host;
   request.port = target.port;
   request.path = target.path;
   request.has_tls = target.protocol == check_protocol::https || target.protocol == check_protocol::grpcs;
-  if (is_grpc(target)) os::ask_for_grpc_health(target.path, request);
+  if (is_grpc(target)) daemon::ask_for_grpc_health(target.path, request);
 }
 
 /// The state of one probe while it follows redirects, or tries the endpoints of an adapter in turn.
 struct probe_run {
-  os::port_checker& checker;
+  daemon::port_checker& checker;
   services::probe wanted;
   address_guard guard;
   std::function<void(services::probe_outcome)> done;
-  os::port_check request;
+  daemon::port_check request;
   int redirects_left{redirects_max};
 
-  void call(const descriptor::health_check& target) {
+  void call(const catalog::descriptor::health_check& target) {
     aim_at(target, request);
     request.has_tls |= wanted.check.at_agent.has_tls_over_tcp;
     if (guard) {
@@ -49,7 +49,7 @@ struct probe_run {
         return address ? guard(*address, port) : fail(errc::invalid_argument, "'{}' is not an IP address", text);
       };
     }
-    checker.ask(request, [next = *this, start = os::now()](const result<os::port_answer>& answer) mutable {
+    checker.ask(request, [next = *this, start = os::now()](const result<daemon::port_answer>& answer) mutable {
       answer ? next.judge(*answer, os::now() - start) : next.give_up(answer.error());
     });
   }
@@ -61,14 +61,14 @@ struct probe_run {
     done({.output = cause.message, .was_redirected = redirects_left != redirects_max});
   }
 
-  void judge(const os::port_answer& answer, duration elapsed) {
+  void judge(const daemon::port_answer& answer, duration elapsed) {
     using enum catalog::health;
     const auto& target = wanted.targets.front();
     if (target.protocol == check_protocol::tcp) {
       return done({passing, fmt::format("TCP connect {}: Success", authority()), /*was_heard=*/true});
     }
     if (is_grpc(target)) {
-      const auto serves = os::read_grpc_health(answer);
+      const auto serves = daemon::read_grpc_health(answer);
       return done({serves ? passing : critical,
                    fmt::format("gRPC check {}{}{}: {}", authority(), target.path.empty() ? "" : "/", target.path,
                                serves ? "success" : serves.error().message),
@@ -84,7 +84,7 @@ struct probe_run {
   }
 
   /// Follows an HTTP redirect. Returns false if the answer is not a redirect that should be followed.
-  bool follow_redirect(const os::port_answer& answer, duration elapsed) {
+  bool follow_redirect(const daemon::port_answer& answer, duration elapsed) {
     if (answer.status / 100 != 3 || answer.location.empty()) return false;
     if (!wanted.check.follows_redirects || redirects_left-- == 0) return false;
     std::vector<std::string> login;
@@ -105,12 +105,12 @@ struct probe_run {
   }
 
   /// Returns where `location` leads from the current request. A login in it becomes a header in `login`.
-  [[nodiscard]] std::optional<descriptor::health_check> target_at(std::string_view location,
-                                                                  std::vector<std::string>& login) const {
-    auto resolved = os::resolve_location(origin() + request.path, location).value_or("");
-    descriptor::move_login_to_header(resolved, login);
+  [[nodiscard]] std::optional<catalog::descriptor::health_check> target_at(std::string_view location,
+                                                                           std::vector<std::string>& login) const {
+    auto resolved = daemon::resolve_location(origin() + request.path, location).value_or("");
+    catalog::descriptor::move_login_to_header(resolved, login);
     // Require an HTTP URL, because `parse_check_target` alone would also accept other protocols.
-    return split_url(resolved) ? descriptor::parse_check_target(resolved) : std::nullopt;
+    return split_url(resolved) ? catalog::descriptor::parse_check_target(resolved) : std::nullopt;
   }
 
   [[nodiscard]] std::string authority() const { return catalog::authority_of(request.host, request.port); }
@@ -128,7 +128,7 @@ void check_runner::run(const services::probe& wanted, address_guard guard,
   const auto started = checker();
   if (!started) return done({.output = started.error().message, .is_own_failure = true});
   const auto& check = wanted.check;
-  os::port_check request;
+  daemon::port_check request;
   request.timeout = std::chrono::milliseconds{check.timeout_ms};
   request.verifies_tls = check.verifies_tls;
   request.tls_server_name = check.at_agent.tls_server_name;
@@ -139,24 +139,24 @@ void check_runner::run(const services::probe& wanted, address_guard guard,
   probe_run{**started, wanted, std::move(guard), std::move(done), std::move(request)}.call(wanted.targets.front());
 }
 
-void check_runner::run(const descriptor::health_check& check, std::function<void(const result<void>&)> done) {
+void check_runner::run(const catalog::descriptor::health_check& check, std::function<void(const result<void>&)> done) {
   const auto started = checker();
   if (!started) return done(fail(started.error()));
-  os::port_check request;
+  daemon::port_check request;
   request.timeout = check.timeout;
   aim_at(check, request);
   if (!is_grpc(check)) return (*started)->run(std::move(request), std::move(done));
   auto judge = [authority = catalog::authority_of(check.host, check.port),
-                done = std::move(done)](const result<os::port_answer>& answer) {
+                done = std::move(done)](const result<daemon::port_answer>& answer) {
     if (!answer) return done(fail(answer.error()));
-    const auto serves = os::read_grpc_health(*answer);
+    const auto serves = daemon::read_grpc_health(*answer);
     done(serves ? serves : fail(errc::unavailable, "{}: {}", authority, serves.error().message));
   };
   (*started)->ask(std::move(request), std::move(judge));
 }
 
-result<os::port_checker*> check_runner::checker() {
-  const std::lock_guard lock{start_mutex_};
+result<daemon::port_checker*> check_runner::checker() {
+  const mutex_guard lock{start_mutex_};
   try {
     if (started_ == nullptr) started_ = &checker_.emplace();
   } catch (const std::runtime_error& failure) {
@@ -165,4 +165,4 @@ result<os::port_checker*> check_runner::checker() {
   return started_;
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

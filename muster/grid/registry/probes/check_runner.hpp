@@ -2,14 +2,14 @@
 
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/daemon/http/port_checker.hpp"
 #include "muster/grid/services/probe.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
 /// Decides whether a check may connect to an address. It runs on the checker's thread before each connection, also
 /// after a redirect. If it refuses all addresses of a host, the check's output is `HOST:PORT: ` and its message. An
@@ -28,16 +28,16 @@ class check_runner {
 
   /// Runs a server's `Muster.Check`, which must not be of the type `ice`. The HTTP statuses 200 to 399 pass, and no
   /// certificate is verified. The error is `limit_exceeded` if this process lacks file descriptors or memory.
-  void run(const descriptor::health_check& check, std::function<void(const result<void>&)> done);
+  void run(const catalog::descriptor::health_check& check, std::function<void(const result<void>&)> done);
 
  private:
-  [[nodiscard]] result<os::port_checker*> checker();
+  [[nodiscard]] result<daemon::port_checker*> checker();
 
-  std::mutex start_mutex_;
+  checked_mutex start_mutex_;
   /// Points to the value of `checker_`. The pointer is needed because a `done` callback may start another check while
   /// `checker_` is being destroyed, when the optional already reports that it is empty.
-  os::port_checker* started_{nullptr};
-  std::optional<os::port_checker> checker_;
+  daemon::port_checker* started_ MUSTER_GUARDED_BY(start_mutex_){nullptr};
+  std::optional<daemon::port_checker> checker_ MUSTER_GUARDED_BY(start_mutex_);
 };
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

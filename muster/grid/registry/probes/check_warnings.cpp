@@ -9,11 +9,12 @@
 #include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/registry/probes/own_machine.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 namespace {
 
-void find_failing_redirect(check_runner& runner, const descriptor::health_check& passed, const warning_done& done) {
-  using enum descriptor::check_protocol;
+void find_failing_redirect(check_runner& runner, const catalog::descriptor::health_check& passed,
+                           const warning_done& done) {
+  using enum catalog::descriptor::check_protocol;
   if (passed.protocol != http && passed.protocol != https) return done(std::string{});
   const services::probe wanted{
       .key = {},
@@ -33,8 +34,8 @@ void find_failing_redirect(check_runner& runner, const descriptor::health_check&
   });
 }
 
-descriptor::health_check connection_to(const std::string& host, std::uint16_t port, duration timeout) {
-  return {.protocol = descriptor::check_protocol::tcp, .host = host, .port = port, .timeout = timeout};
+catalog::descriptor::health_check connection_to(const std::string& host, std::uint16_t port, duration timeout) {
+  return {.protocol = catalog::descriptor::check_protocol::tcp, .host = host, .port = port, .timeout = timeout};
 }
 
 /// Whether a connection to the server has failed. Running out of file descriptors does not count, because it says
@@ -43,7 +44,7 @@ bool is_refused(const result<void>& connected) { return !connected && connected.
 
 /// Looks for a named port that listens only on loopback. Skips a port that is closed on loopback too, since it may open
 /// later.
-void find_loopback_port(check_runner& runner, const descriptor::health_check& passed, listing rest,
+void find_loopback_port(check_runner& runner, const catalog::descriptor::health_check& passed, listing rest,
                         const warning_done& done) {
   if (rest.more_ports.empty()) return find_failing_redirect(runner, passed, done);
   const auto port = rest.more_ports.extract(rest.more_ports.begin());
@@ -63,7 +64,7 @@ void report_unreachable(check_runner& runner, duration timeout, const listing& l
                         std::vector<config::ip_address> candidates, const warning_done& done) {
   const auto report = [listed, done](const std::string& found_at, bool is_loopback) {
     const auto text =
-        node_protocol::unreachable_text(catalog::authority_of(listed.address, listed.port), found_at, is_loopback);
+        node::protocol::unreachable_text(catalog::authority_of(listed.address, listed.port), found_at, is_loopback);
     listed.is_binding ? done(fail(errc::unavailable, "{}", text)) : done(text);
   };
   if (candidates.empty()) return report(/*found_at=*/"", /*is_loopback=*/false);
@@ -82,7 +83,7 @@ bool is_own_address(std::string_view text) {
 
 }  // namespace
 
-void find_check_warning(check_runner& runner, const descriptor::health_check& passed, listing listed,
+void find_check_warning(check_runner& runner, const catalog::descriptor::health_check& passed, listing listed,
                         const warning_done& done) {
   if (!is_own_address(listed.address)) listed.address = listed.bound_address;
   if (!is_own_address(listed.address)) return find_failing_redirect(runner, passed, done);
@@ -96,4 +97,4 @@ void find_check_warning(check_runner& runner, const descriptor::health_check& pa
   });
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

@@ -5,7 +5,7 @@
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
 /// The address and the ports that service discovery gives out for a server.
 struct listing {
@@ -25,7 +25,7 @@ using warning_done = std::function<void(const result<std::string>&)>;
 ///
 /// `done` gets a one-sentence warning, or an empty string, or an error (see `listing::is_binding`). The threading rules
 /// of `check_runner`'s callbacks apply to it.
-void find_check_warning(check_runner& runner, const descriptor::health_check& passed, listing listed,
+void find_check_warning(check_runner& runner, const catalog::descriptor::health_check& passed, listing listed,
                         const warning_done& done);
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

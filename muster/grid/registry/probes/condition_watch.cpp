@@ -7,11 +7,11 @@
 #include "muster/grid/registry/probes/disk_probe.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 namespace {
 
-using node_protocol::disk_fault;
-using node_protocol::disk_warning;
+using node::protocol::disk_fault;
+using node::protocol::disk_warning;
 
 constexpr std::chrono::seconds probe_interval{5};
 constexpr std::chrono::milliseconds probe_poll_interval{200};
@@ -25,7 +25,7 @@ disk_warning check_all_space(const std::vector<std::filesystem::path>& directori
 
 }  // namespace
 
-condition_watch::condition_watch(subjects watched, std::function<void(node_protocol::daemon_condition)> on_change)
+condition_watch::condition_watch(subjects watched, std::function<void(node::protocol::daemon_condition)> on_change)
     : watched_{std::move(watched)}, on_change_{std::move(on_change)} {
   report(check_all_space(watched_.directories));
   strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });
@@ -44,7 +44,7 @@ void condition_watch::begin_probe() {
     return;
   }
   thread->detach();  // it may hang forever
-  await_probe(strand_.now() + node_protocol::disk_timeout);
+  await_probe(strand_.now() + node::protocol::disk_timeout);
 }
 
 void condition_watch::await_probe(instant deadline) {
@@ -60,7 +60,7 @@ void condition_watch::await_probe(instant deadline) {
 }
 
 void condition_watch::report(disk_warning disk) {
-  node_protocol::daemon_condition current{MUSTER_VERSION, std::move(disk), watched_.certificate_warning()};
+  node::protocol::daemon_condition current{MUSTER_VERSION, std::move(disk), watched_.certificate_warning()};
   if (watched_.other_disk_warning && !current.has_failing_disk()) {
     if (auto other = watched_.other_disk_warning(); other.fault != disk_fault::none) current.disk = std::move(other);
   }
@@ -68,4 +68,4 @@ void condition_watch::report(disk_warning disk) {
   if (std::exchange(last_, current) != current) on_change_(current);
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

@@ -10,11 +10,11 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
-using node_protocol::disk_fault;
+using node::protocol::disk_fault;
 
-node_protocol::disk_warning check_space(const std::filesystem::path& directory) {
+node::protocol::disk_warning check_space(const std::filesystem::path& directory) {
   constexpr std::uintmax_t ample_bytes = std::uintmax_t{10} << 30U;
   std::error_code failure;
   const auto space = std::filesystem::space(directory, failure);
@@ -23,7 +23,7 @@ node_protocol::disk_warning check_space(const std::filesystem::path& directory) 
                                            100 - space.available * 100 / space.capacity)};
 }
 
-node_protocol::disk_warning check_writing(const std::filesystem::path& directory) {
+node::protocol::disk_warning check_writing(const std::filesystem::path& directory) {
   const os::file_descriptor file{::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   if (file.get() >= 0 && ::write(file.get(), "\n", 1) == 1 && ::fdatasync(file.get()) == 0) return {};
   switch (const int cause = errno) {
@@ -39,4 +39,4 @@ node_protocol::disk_warning check_writing(const std::filesystem::path& directory
   }
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

@@ -4,13 +4,13 @@
 
 #include "muster/grid/node/protocol/condition.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
 /// Disk checks that return a warning for the operator. Both functions block while the disk hangs.
 
 /// Returns a warning if the disk is nearly full.
-[[nodiscard]] node_protocol::disk_warning check_space(const std::filesystem::path& directory);
+[[nodiscard]] node::protocol::disk_warning check_space(const std::filesystem::path& directory);
 /// Tests the disk by writing and syncing an unnamed temporary file. Returns a warning if the disk causes a failure.
-[[nodiscard]] node_protocol::disk_warning check_writing(const std::filesystem::path& directory);
+[[nodiscard]] node::protocol::disk_warning check_writing(const std::filesystem::path& directory);
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

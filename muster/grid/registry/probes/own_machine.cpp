@@ -1,19 +1,19 @@
 #include "muster/grid/registry/probes/own_machine.hpp"
 
 #include <chrono>
-#include <mutex>
 #include <utility>
+#include "muster/base/mutex.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
 std::shared_ptr<const services::machine> own_machine() {
-  static std::mutex mutex;
-  static std::shared_ptr<const services::machine> cache;
-  static instant expires_at{};
-  const std::lock_guard lock{mutex};
+  static checked_mutex mutex;
+  static std::shared_ptr<const services::machine> cache MUSTER_GUARDED_BY(mutex);
+  static instant expires_at MUSTER_GUARDED_BY(mutex){};
+  const mutex_guard lock{mutex};
   if (const auto now = os::now(); !cache || now >= expires_at) {
     expires_at = now + std::chrono::seconds{5};
     services::machine machine{os::host_name()};
@@ -23,4 +23,4 @@ std::shared_ptr<const services::machine> own_machine() {
   return cache;
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

@@ -3,7 +3,7 @@
 #include <utility>
 #include "muster/grid/registry/probes/own_machine.hpp"
 
-namespace muster::probes {
+namespace muster::grid::registry::probes {
 
 std::shared_ptr<const services::machine> service_prober::own_machine() { return probes::own_machine(); }
 
@@ -18,4 +18,4 @@ void service_prober::run(const services::probe& wanted, std::function<void(servi
   runner_.run(wanted, std::move(guard), std::move(done));
 }
 
-}  // namespace muster::probes
+}  // namespace muster::grid::registry::probes

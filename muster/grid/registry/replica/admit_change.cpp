@@ -1,6 +1,6 @@
 #include "muster/grid/registry/replica/admit_change.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 bool deploys(const catalog::change& change) {
@@ -32,4 +32,4 @@ result<void> admit_change(catalog::change& change, const published_state& state,
   return {};
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

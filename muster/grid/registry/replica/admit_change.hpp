@@ -3,7 +3,7 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Decides whether the master may propose a change, and marks a change of an application for its history of versions.
 /// Fails with:
@@ -12,4 +12,4 @@ namespace muster::registry {
 [[nodiscard]] result<void> admit_change(catalog::change& change, const published_state& state,
                                         bool accepts_deployments);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -5,7 +5,7 @@
 
 #include "muster/grid/registry/replica/replica_directory.test.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 catalog::sync_application sync_of_web() {
@@ -45,4 +45,4 @@ TEST_F(the_admission_of_a_change, begins_the_history_of_its_application) {
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 void application_problems::log_new(const catalog::state& current, event_log& log) {
   if (last_applications_.is_same_as(current.applications())) return;
@@ -19,4 +19,4 @@ void application_problems::log_new(const catalog::state& current, event_log& log
   last_applications_ = current.applications();
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -3,7 +3,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Logs each problem (invalid part) of a stored application once, as `application_invalid`. A master refuses an
 /// application with problems, but an older version of Muster may have accepted one. This replica can then get it from
@@ -18,4 +18,4 @@ class application_problems {
   catalog::application_map last_applications_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -5,7 +5,7 @@
 
 #include "muster/grid/replication/journal/checksum.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 bytes row_stream::next(std::size_t bytes_max) {
   byte_writer more;
@@ -55,4 +55,4 @@ result<void> read_row_stream(const std::function<result<bytes>()>& next, const r
   }
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

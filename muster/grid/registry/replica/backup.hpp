@@ -7,7 +7,7 @@
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// A replica's data at one moment. It shares its memory with the live catalog.
 struct backup {
@@ -38,4 +38,4 @@ using row_sink = std::function<result<void>(std::uint8_t table, std::uint64_t ke
 /// Reads a `row_stream` to its end. Fails with `corrupt` if a part is missing or has changed.
 [[nodiscard]] result<void> read_row_stream(const std::function<result<bytes>()>& next, const row_sink& take);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

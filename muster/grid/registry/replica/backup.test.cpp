@@ -5,7 +5,7 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/registry/replica/backup.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 class a_row_stream : public ::testing::Test {
@@ -48,4 +48,4 @@ TEST_F(a_row_stream, that_has_lost_or_changed_a_byte_is_refused) {
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

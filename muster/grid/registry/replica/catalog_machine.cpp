@@ -11,7 +11,7 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 // A snapshot chunk is a version byte, followed by rows up to the end. A row is a table number, a key and a value.
@@ -91,7 +91,7 @@ result<void> catalog_machine::finish_load() {
   return {};
 }
 
-result<void> catalog_machine::stage(replication::serial number, byte_view change,
+result<void> catalog_machine::stage(lineage::serial number, byte_view change,
                                     std::vector<replication::row_write>& rows) {
   const auto decoded = catalog::decode(change);
   if (!decoded) return fail(decoded.error());
@@ -101,7 +101,7 @@ result<void> catalog_machine::stage(replication::serial number, byte_view change
   return applied;
 }
 
-result<void> catalog_machine::stage_proposal(replication::serial number, bytes& change,
+result<void> catalog_machine::stage_proposal(lineage::serial number, bytes& change,
                                              std::vector<replication::row_write>& rows) {
   auto decoded = catalog::decode(change);
   if (!decoded) return fail(decoded.error());
@@ -167,4 +167,4 @@ void catalog_machine::replace_state(catalog::state state) {
   if (on_published_) on_published_(published_);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

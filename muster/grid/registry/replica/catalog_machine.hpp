@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/state.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The catalog as the replicated state machine: it decodes and applies the changes, which are opaque bytes to the
 /// replication core. Only the replica's strand uses it. The *published* state is the catalog after the last committed
@@ -38,9 +38,9 @@ class catalog_machine final : public replication::state_machine {
   /// The published state plus the changes of the batch that is being committed.
   [[nodiscard]] const catalog::state& staged() const noexcept { return staged_; }
 
-  [[nodiscard]] result<void> stage(replication::serial number, byte_view change,
+  [[nodiscard]] result<void> stage(lineage::serial number, byte_view change,
                                    std::vector<replication::row_write>& rows) override;
-  [[nodiscard]] result<void> stage_proposal(replication::serial number, bytes& change,
+  [[nodiscard]] result<void> stage_proposal(lineage::serial number, bytes& change,
                                             std::vector<replication::row_write>& rows) override;
   void publish() override;
   void discard() override;
@@ -62,4 +62,4 @@ class catalog_machine final : public replication::state_machine {
   std::vector<catalog::state> steps_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

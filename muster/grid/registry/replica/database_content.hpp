@@ -5,7 +5,7 @@
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Decodes the records of a database. The changes in its log are checked, but not kept.
 class database_content final : public replication::load_visitor {
@@ -19,7 +19,7 @@ class database_content final : public replication::load_visitor {
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
     return loader_.add(table, key, value);
   }
-  result<void> log(replication::serial, byte_view change) override {
+  result<void> log(lineage::serial, byte_view change) override {
     const auto decoded = catalog::decode(change);
     return decoded ? result<void>{} : fail(decoded.error());
   }
@@ -32,4 +32,4 @@ class database_content final : public replication::load_visitor {
   catalog::loader loader_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -4,17 +4,17 @@
 
 #include "muster/grid/catalog/row_cursor.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-replication::commit import_commit(replication::durable_meta meta, const transfer::validated_data& imported,
+replication::commit import_commit(replication::durable_meta meta, const catalog::transfer::validated_data& imported,
                                   prng& random) {
   auto& history = meta.history;
   if (!history.has_database()) history.database = uuid::random(random);
-  const auto first = replication::next(history.last);
+  const auto first = lineage::next(history.last);
   history.terms.begin({history.terms.current().number + 1, uuid::random(random)}, first);
   // The key of a new row is the serial number of the change that adds it. Advance the serial number past the imported
   // keys, so that later rows do not reuse them.
-  history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
+  history.last = history.acknowledged = lineage::serial{first.value() + imported.last_row_key};
   meta.last_role = replication::role::master;
   meta.previous_terms.reset();
   // Forget the disk id under which an arbiter knows this replica. The replica then counts as a master that has run
@@ -30,4 +30,4 @@ replication::commit import_commit(replication::durable_meta meta, const transfer
   return commit;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 /// The instances of the built-in service `consul`, by replica name.
@@ -20,13 +20,12 @@ std::map<std::string, service_instance> instances_of(const replica_list& list) {
 
 /// Whether this replica presents itself as the master, under the identity `Registry`. It must not if it knows of a
 /// replica with newer data: `icegridadmin` would log in here, regardless of where the locator points.
-bool is_shown_as_master(const replication::replica& replica) {
-  return replica.own_role() == replication::role::master && !replica.better_replica();
+bool is_shown_as_master(const replication::basic_status& core) {
+  return core.role == replication::role::master && core.better_replica == nullptr;
 }
 
-catalog::encoded_proxy better_replica_of(const replication::replica& replica) {
-  const auto& better = replica.better_replica();
-  return better ? client_endpoints_in(better->endpoints) : catalog::encoded_proxy{};
+catalog::encoded_proxy better_replica_of(const replication::basic_status& core) {
+  return core.better_replica != nullptr ? client_endpoints_in(core.better_replica->report) : catalog::encoded_proxy{};
 }
 
 }  // namespace
@@ -46,13 +45,14 @@ publisher::publisher(options settings, ports dependencies)
 
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
-  directory_.set_known(driver_.replica().known_replicas());
+  directory_.set_known(driver_.replica().meta().known_replicas);
   directory_.guess_last_master(/*was_slave=*/driver_.replica().meta().last_role == replication::role::slave);
   republish();
 }
 
 void publisher::republish() {
   const auto& replica = driver_.replica();
+  const auto core = replica.basic_status();
   auto state = std::make_shared<published_state>();
   state->view.state = driver_.machine().published();
   state->view.builtins = builtins_;
@@ -60,38 +60,38 @@ void publisher::republish() {
   state->nodes = nodes_;
   state->own_report = directory_.own();
   state->replicas = directory_.active();
-  state->role = replica.own_role();
+  state->role = core.role;
   state->is_serving = driver_.is_serving();
-  state->accepts_changes = replica.accepts_changes();
-  state->is_partitioned = replica.is_partitioned();
-  state->is_stale = replica.is_stale();
-  state->better_replica = better_replica_of(replica);
+  state->accepts_changes = core.accepts_changes;
+  state->is_partitioned = core.is_partitioned;
+  state->is_stale = core.is_stale;
+  state->better_replica = better_replica_of(core);
   state->members = directory().members();
   if (state->role == replication::role::master) {
     // A read-only master counts as the master. One that has stepped down, or may have been replaced, does not.
-    if (state->accepts_changes || replica.current_phase() == replication::phase::read_only) state->master_name = name_;
-  } else if (const auto master = replica.current_master()) {
-    state->master_name = master->name;
+    if (state->accepts_changes || core.phase == replication::phase::read_only) state->master_name = name_;
+  } else if (core.master != nullptr) {
+    state->master_name = core.master->name;
   }
   directory_.set_master(state->master_name);
   state->last_master_name = directory_.last_master_name();
   state->requires_token = directory_.requires_token();
-  state->phase = replica.current_phase();
+  state->phase = core.phase;
   state->term = replica.history().terms.current();
   for (const auto& [term, first] : replica.history().terms.steps()) {
-    if (term.is_begun_by_copy() || term.origin() == replication::term_origin::decision) {
+    if (term.is_begun_by_copy() || term.origin() == lineage::term_origin::decision) {
       state->origin.last_forced_term = term.number;
     }
   }
   state->serial = replica.history().last;
   state->origin.is_lost = replica.meta().lost.has_value();
-  state->origin.is_just_restored = replica.is_just_restored();
-  state->origin.awaits_role = replica.has_database() && !replica.meta().last_role;
-  state->origin.awaits_bootstrap = replica.awaits_bootstrap();
+  state->origin.is_just_restored = core.is_just_restored;
+  state->origin.awaits_role = core.has_database && !replica.meta().last_role;
+  state->origin.awaits_bootstrap = core.awaits_bootstrap;
   const auto last = current();
   state->origin.is_unconfirmed =
       !last || (last->origin.is_unconfirmed && last->term == state->term && state->replicas->replicas.size() <= 1);
-  state->trouble = replica.trouble();
+  state->status_message = replica.health(strand_.now()).status_message;
   state->problems = tracker_.current();
   // Update the services immediately instead of at the end of the turn, so that a caller can read its own registration.
   if (state->is_serving) update_services(*state);
@@ -120,16 +120,17 @@ void publisher::update_services(published_state& state) {
   for (const auto& entry : services_.poll_events()) log_.write(entry);
 }
 
-void publisher::republish_if_trouble_changed() {
+void publisher::republish_if_status_changed() {
   const auto& replica = driver_.replica();
+  const auto core = replica.basic_status();
   const auto state = current();
-  const bool is_master = is_shown_as_master(replica);
+  const bool is_master = is_shown_as_master(core);
   if (const auto* own = directory_.active()->find(name_); own != nullptr && own->published.is_master != is_master) {
     return republish_replicas();
   }
-  if (replica.is_stale() != state->is_stale || better_replica_of(replica) != state->better_replica ||
-      replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
-      replica.is_partitioned() != state->is_partitioned) {
+  if (core.is_stale != state->is_stale || better_replica_of(core) != state->better_replica ||
+      replica.health(strand_.now()).status_message != state->status_message ||
+      core.accepts_changes != state->accepts_changes || core.is_partitioned != state->is_partitioned) {
     republish();
   }
 }
@@ -137,7 +138,7 @@ void publisher::republish_if_trouble_changed() {
 void publisher::show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
   auto state = std::make_shared<published_state>(*seen);
   state->is_stalled = true;
-  state->trouble = fmt::format("'{}' is stuck, probably in a write to its disk", name_);
+  state->status_message = fmt::format("'{}' is stuck, probably in a write to its disk", name_);
   if (!successor.empty()) {
     if (successor == name_ || successor == seen->master_name) return;
     std::vector<locator::active_replica> replicas;
@@ -152,26 +153,27 @@ void publisher::show_stall(std::shared_ptr<const published_state> seen, const st
     state->view_with_kept.reset();
     if (const auto* master = seen->replicas->find(successor)) state->better_replica = master->published.client;
     state->master_name = state->last_master_name = successor;
-    state->trouble += fmt::format(", and '{}' has taken over", successor);
+    state->status_message += fmt::format(", and '{}' has taken over", successor);
   }
-  constexpr auto kind = problems::kind::disk_failing;
-  state->problems.set(
-      catalog::ref<problems::problem>{new problems::problem{problems::problem::key_of(kind, "replica", name_),
-                                                            {kind, "replica " + state->trouble},
-                                                            "replica",
-                                                            name_,
-                                                            wall_clock_ms_()}});
+  constexpr auto kind = services::problems::kind::disk_failing;
+  state->problems.set(catalog::ref<services::problems::problem>{
+      new services::problems::problem{services::problems::problem::key_of(kind, "replica", name_),
+                                      {kind, "replica " + state->status_message},
+                                      "replica",
+                                      name_,
+                                      wall_clock_ms_()}});
   current_.compare_exchange_strong(seen, std::move(state));
 }
 
 const replica_directory& publisher::directory() {
-  directory_.set_known(driver_.replica().known_replicas());
+  directory_.set_known(driver_.replica().meta().known_replicas);
   return directory_;
 }
 
 local_status publisher::local() {
   const auto& replica = driver_.replica();
-  local_status out{replica.trouble(), replica.has_storage_trouble(), lost_address_};
+  local_status out{replica.health(strand_.now()).status_message, replica.basic_status().has_storage_refusal,
+                   lost_address_};
   if (!directory().has_inactive()) return out;
   for (const auto& slave : replica.status().slaves) out.connected_slaves.push_back(slave.name);
   return out;
@@ -182,7 +184,7 @@ void publisher::list_replicas(std::function<void(const replica_directory::views&
     replication::status status;
     status.role = state->role;
     status.master_name = state->master_name;
-    if (!state->term.is_none()) status.history.terms.begin(state->term, replication::serial{1});
+    if (!state->term.is_none()) status.history.terms.begin(state->term, lineage::serial{1});
     return done({{.name = name_, .condition = state->own_report->condition}}, status);
   }
   strand_.post([this, done = std::move(done)] {
@@ -204,24 +206,24 @@ void publisher::update_problems() {
   const auto state = current();
   // Leave out the applications until this replica serves. No node connects before then, so all their nodes would be
   // reported as down.
-  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
-                                    nodes_,
-                                    directory_.examined_views(*state, local()),
-                                    state->services,
-                                    lost_agents_,
-                                    state->is_serving ? migration_problem_ : std::nullopt};
+  services::problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
+                                              nodes_,
+                                              directory_.examined_views(*state, local()),
+                                              state->services,
+                                              lost_agents_,
+                                              state->is_serving ? migration_problem_ : std::nullopt};
   for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms_())) log_.write(entry);
   if (!state->problems.is_same_as(tracker_.current())) republish();
   is_examined_ = true;
 }
 
-void publisher::set_migration_problem(std::string trouble) {
-  strand_.post([this, trouble = std::move(trouble)] {
-    if (std::exchange(migration_problem_, trouble) != trouble) is_examined_ = false;
+void publisher::set_migration_problem(std::string migration_problem) {
+  strand_.post([this, migration_problem = std::move(migration_problem)] {
+    if (std::exchange(migration_problem_, migration_problem) != migration_problem) is_examined_ = false;
   });
 }
 
-void publisher::set_lost_agents(const agents::lost_agents& lost) {
+void publisher::set_lost_agents(const services::agents::lost_agents& lost) {
   if (lost.is_same_as(lost_agents_)) return;
   lost_agents_ = lost;
   is_examined_ = false;
@@ -259,9 +261,8 @@ void publisher::set_agents(const catalog::named_map<catalog::hosted>& agents) {
 
 void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
   replica_set_ = std::move(replicas);
-  for (const auto& entry : directory_.update_active(replica_set_.get(), is_shown_as_master(driver_.replica()))) {
-    log_.write(entry);
-  }
+  const bool is_master = is_shown_as_master(driver_.replica().basic_status());
+  for (const auto& entry : directory_.update_active(replica_set_.get(), is_master)) log_.write(entry);
   std::vector<locator::active_replica> active;
   for (const auto& replica : directory_.active()->replicas) active.push_back(replica.published);
   replica_instances_ = instances_of(*directory_.active());
@@ -271,4 +272,4 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
   republish();
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -15,7 +15,7 @@
 #include "muster/grid/services/problems/problem_tracker.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Builds the `published_state` from the replication core, the catalog and the list of replicas. Call its functions on
 /// the registry's strand, unless their comment allows any thread.
@@ -26,7 +26,7 @@ class publisher {
   struct options {
     std::string instance_name;
     replica_report own_report;  ///< `published.name` is this replica's name
-    config::service_settings services;
+    daemon::service_settings services;
     bool is_migrating{false};  ///< a migration from IceGrid is in progress
   };
 
@@ -49,19 +49,19 @@ class publisher {
 
   void republish();
   /// Publishes a new state if the replication core's status has changed, such as whether it is stale or partitioned, or
-  /// its `trouble` text for the operator. The core does not signal such a change, so call this whenever it has handled
-  /// input.
-  void republish_if_trouble_changed();
+  /// its `status_message` for the operator. The core does not signal such a change, so call this whenever it has
+  /// handled input.
+  void republish_if_status_changed();
   /// Publishes a new list of the active replicas.
   void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
   /// Rebuilds the list of the active replicas, in which this replica's role may have changed.
   void republish_replicas() { set_replicas(replica_set_); }
-  /// Publishes a new report of this replica. Only `service::edit_report` calls it.
+  /// Publishes a new report of this replica. Only `replica_runtime::edit_report` calls it.
   void set_report(replica_report own);
   /// Publishes a new state of the grid's nodes and their servers.
   void set_nodes(const deployment::grid_state& nodes);
   void set_agents(const catalog::named_map<catalog::hosted>& agents);
-  void set_lost_agents(const agents::lost_agents& lost);
+  void set_lost_agents(const services::agents::lost_agents& lost);
   /// Sets `published_state::knows_services` permanently, once this replica no longer waits for any node to connect.
   void confirm_services();
   /// Derives the problems from the published state, and publishes them. Call it only when all parts of that state have
@@ -78,7 +78,7 @@ class publisher {
   /// Reports that the machine no longer has this address of the replica. An empty text clears the problem.
   void set_lost_address(std::string address);
   /// Reports a problem of the migration from IceGrid. An empty text clears it.
-  void set_migration_problem(std::string trouble);
+  void set_migration_problem(std::string migration_problem);
   /// Passes the list of all replicas and the replication status, taken at the same moment, to `done`. A stalled replica
   /// lists only itself.
   void list_replicas(std::function<void(const replica_directory::views&, const replication::status&)> done);
@@ -108,16 +108,16 @@ class publisher {
   deployment::grid_state nodes_;
   std::shared_ptr<const services::cluster_state> cluster_;
   catalog::named_map<catalog::hosted> agents_;
-  agents::lost_agents lost_agents_;
+  services::agents::lost_agents lost_agents_;
   std::string lost_address_;
   services::kept_programs kept_{instance_name_};
   services::view_builder services_;
   bool knows_services_{false};
   std::optional<std::string> migration_problem_;
   application_problems problems_;
-  problems::problem_tracker tracker_;
+  services::problems::problem_tracker tracker_;
   bool is_examined_{false};  ///< the problems are up to date with the current state
   std::atomic<std::shared_ptr<const published_state>> current_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -3,11 +3,11 @@
 
 #include "muster/grid/registry/replica/replication_options.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 TEST(the_advice_to_delete_a_lease, left_the_namespace_to_the_context_of_kubectl) {
-  config::registry_settings settings;
+  daemon::registry_settings settings;
   settings.arbiter.kind = "kubernetes";
   settings.arbiter.key = "grid";
   EXPECT_THAT(to_replication_options(settings).record_removal, ::testing::HasSubstr("this pod's namespace"));
@@ -16,4 +16,4 @@ TEST(the_advice_to_delete_a_lease, left_the_namespace_to_the_context_of_kubectl)
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

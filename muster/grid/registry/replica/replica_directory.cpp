@@ -3,17 +3,17 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-using problems::replica_presence;
-using problems::replica_view;
+using services::problems::replica_presence;
+using services::problems::replica_view;
 
 namespace {
 
-problems::master_contact master_contact_of(const published_state& state, const local_status& local) {
-  using enum problems::master_contact;
+services::problems::master_contact master_contact_of(const published_state& state, const local_status& local) {
+  using enum services::problems::master_contact;
   // A slave with a full disk disconnects from its master, so do not report that the master is gone.
-  if (!state.master_name.empty() || (state.role == replication::role::slave && local.has_storage_trouble)) {
+  if (!state.master_name.empty() || (state.role == replication::role::slave && local.has_storage_refusal)) {
     return present;
   }
   if (state.phase == replication::phase::stepped_down) return stepped_down;
@@ -33,18 +33,18 @@ void replica_directory::set_known(const std::vector<replication::replica_info>& 
   if (known == encoded_known_) return;
   encoded_known_ = known;
   known_.clear();
-  for (const auto& one : known) known_.push_back({one.name, decode_replica_report(one.endpoints)});
+  for (const auto& one : known) known_.push_back({one.name, decode_replica_report(one.report)});
   update_members();
 }
 
 void replica_directory::update_members() {
-  std::vector<node_protocol::member> members{{{name(), own_->published.internal}, own_->published.client}};
+  std::vector<node::protocol::member> members{{{name(), own_->published.internal}, own_->published.client}};
   for (const auto& [other, report] : known_) {
     if (report && other != name()) members.push_back({{other, report->published.internal}, report->published.client});
   }
   // Sort by name to get a stable order, because the replication core reorders its list with each change.
   std::ranges::sort(members, {}, [](const auto& one) { return one.address.name; });
-  members_ = std::make_shared<const std::vector<node_protocol::member>>(std::move(members));
+  members_ = std::make_shared<const std::vector<node::protocol::member>>(std::move(members));
 }
 
 std::vector<event> replica_directory::update_active(const replication::replica_set* serving, bool is_master) {
@@ -52,7 +52,7 @@ std::vector<event> replica_directory::update_active(const replication::replica_s
   std::vector<replica_report> reports;
   for (std::size_t index = 0; serving != nullptr && index < serving->replicas.size(); ++index) {
     const auto& info = serving->replicas[index];
-    auto report = decode_replica_report(info.endpoints);
+    auto report = decode_replica_report(info.report);
     if (!report) {
       // "Card" in the event's name means a replica's report.
       warnings.push_back(event{severity::warning, "replica_card_unreadable"}
@@ -79,8 +79,8 @@ std::vector<event> replica_directory::update_active(const replication::replica_s
 
 void replica_directory::guess_last_master(bool was_slave) {
   // Begin with the replica that has the master's default name, which is right unless there was a promotion.
-  if (std::ranges::count(known_, config::master_replica_name, &known_replica::name) != 0) {
-    last_master_name_ = config::master_replica_name;
+  if (std::ranges::count(known_, daemon::master_replica_name, &known_replica::name) != 0) {
+    last_master_name_ = daemon::master_replica_name;
   }
   // Only a master reports slaves. If several replicas have done so, take the latest report.
   for (const auto& [other, report] : known_) {
@@ -151,7 +151,7 @@ replica_directory::views replica_directory::active_views(const published_state& 
   auto& own = out.front();
   if (state.phase == replication::phase::catching_up) own.presence = replica_presence::behind;
   own.master = master_contact_of(state, local);
-  own.trouble = local.trouble;
+  own.status_message = local.status_message;
   own.may_have_been_replaced = state.may_have_been_replaced();
   own.lost_address = local.lost_address;
   for (const auto& replica : active_->replicas) {
@@ -225,4 +225,4 @@ replica_directory::views replica_directory::examined_views(const published_state
   return out;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,12 +9,12 @@
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/services/problems/findings.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// What only this replica knows about itself and its slaves, in addition to its published state.
 struct local_status {
-  std::string trouble{};
-  bool has_storage_trouble{false};
+  std::string status_message{};
+  bool has_storage_refusal{false};
   std::string lost_address{};                   ///< a published address that the machine no longer has
   std::vector<std::string> connected_slaves{};  ///< includes the slaves that are still catching up
 };
@@ -23,7 +23,7 @@ struct local_status {
 /// master, and which releases they run. Sans-IO, and owned by one strand.
 class replica_directory {
  public:
-  using views = std::vector<problems::replica_view>;
+  using views = std::vector<services::problems::replica_view>;
 
   /// `own.published.name` is this replica's name.
   explicit replica_directory(replica_report own);
@@ -78,8 +78,8 @@ class replica_directory {
   std::shared_ptr<const replica_list> active_{std::make_shared<const replica_list>()};
   std::vector<replication::replica_info> encoded_known_;
   std::vector<known_replica> known_;  ///< `encoded_known_`, decoded
-  std::shared_ptr<const std::vector<node_protocol::member>> members_;
+  std::shared_ptr<const std::vector<node::protocol::member>> members_;
   std::string last_master_name_;  ///< the current master, or else the last known one
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -5,10 +5,10 @@
 
 #include "muster/grid/services/problems/promises.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
-using problems::replica_presence;
+using services::problems::replica_presence;
 using testing::HasSubstr;
 
 struct a_replica_directory : testing::Test {
@@ -94,7 +94,7 @@ TEST_F(a_replica_directory, names_the_address_and_the_callers_of_an_unreachable_
   activate({info_of(report_of("a")), info_of(caller), info_of(report_of("c"))});
   const auto views = directory.examined_views(state, /*local=*/{});
   ASSERT_EQ(views.size(), 3U);
-  EXPECT_THAT(judge_promises(views.back(), views, /*grid=*/{}).at(0).message,
+  EXPECT_THAT(judge_promises(views.back(), views, /*grid=*/{}).at(0).summary,
               HasSubstr("at 10.0.0.3:4063 by replica 'b'"));
 }
 
@@ -110,4 +110,4 @@ TEST_F(a_replica_directory, does_not_rank_a_slave_as_low_as_one_that_no_replica_
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

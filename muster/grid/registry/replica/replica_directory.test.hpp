@@ -4,7 +4,7 @@
 
 #include "muster/grid/registry/replica/replica_directory.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 [[nodiscard]] inline replica_report report_of(const std::string& name, const std::string& version = "0.9.0") {
   replica_report out;
@@ -28,4 +28,4 @@ namespace muster::registry {
   return out;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

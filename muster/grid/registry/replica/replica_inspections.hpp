@@ -8,7 +8,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/replica/transport.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 class replication_driver;
 
@@ -21,7 +21,7 @@ class replication_driver;
 class replica_inspections {
  public:
   /// Carries out an inspection of this process. It must not block.
-  using inspector = std::function<void(const node_protocol::inspection&, const node_protocol::inspection_done&)>;
+  using inspector = std::function<void(const node::protocol::inspection&, const node::protocol::inspection_done&)>;
 
   replica_inspections(std::string own_name, executor& strand, replication_driver& driver, transport& peers)
       : own_name_{std::move(own_name)}, strand_{strand}, driver_{driver}, peers_{peers} {}
@@ -32,18 +32,18 @@ class replica_inspections {
   /// The facet through which the master makes a slave run a health check. The operation name is the check's id; see
   /// `loopback_checks`.
   static constexpr std::string_view check_facet = "Muster.Check";
-  using check_runner = std::function<void(const std::string& check_id, const node_protocol::inspection_done&)>;
+  using check_runner = std::function<void(const std::string& check_id, const node::protocol::inspection_done&)>;
   /// Sets the function that runs health checks for the master. Call it once, before the replica starts. `run` is called
   /// on the strand.
   void offer_checks(check_runner run) { run_check_ = std::move(run); }
 
-  void inspect(const std::string& replica, node_protocol::inspection request,
-               const node_protocol::inspection_done& done);
-  void handle_forwarded(replication::peer_id from, node_protocol::inspection request,
-                        const node_protocol::inspection_done& done);
+  void inspect(const std::string& replica, node::protocol::inspection request,
+               const node::protocol::inspection_done& done);
+  void handle_forwarded(replication::peer_id from, node::protocol::inspection request,
+                        const node::protocol::inspection_done& done);
 
  private:
-  void post(task work, const node_protocol::inspection_done& done);
+  void post(task work, const node::protocol::inspection_done& done);
 
   const std::string own_name_;
   executor& strand_;
@@ -53,4 +53,4 @@ class replica_inspections {
   check_runner run_check_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -4,19 +4,20 @@
 #include <chrono>
 #include <optional>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr duration measure_interval = std::chrono::milliseconds{250};
 
-metrics::drop_reason drop_reason_of(std::optional<replication::refusal> reason) {
-  if (!reason) return metrics::drop_reason::disconnected;
-  return *reason == replication::refusal::missed_bound ? metrics::drop_reason::timed_out : metrics::drop_reason::other;
+daemon::metrics::drop_reason drop_reason_of(std::optional<replication::refusal> reason) {
+  if (!reason) return daemon::metrics::drop_reason::disconnected;
+  return *reason == replication::refusal::missed_bound ? daemon::metrics::drop_reason::timed_out
+                                                       : daemon::metrics::drop_reason::other;
 }
 
 }  // namespace
 
-void replica_metrics::count_answer(const result<replication::serial>& outcome, duration latency) {
+void replica_metrics::count_answer(const result<lineage::serial>& outcome, duration latency) {
   metrics_.answer_latency.observe(latency);
   if (!outcome) metrics_.changes_refused[outcome.error().code].add();
 }
@@ -50,8 +51,8 @@ void replica_metrics::measure_catalog(const catalog::state& state) {
 void replica_metrics::measure_replica(const replication::replica& replica, activity current, instant now) {
   metrics_.changes_waiting.set_count(current.changes_waiting);
   const auto& history = replica.history();
-  metrics_.set_role(replica.own_role() == replication::role::master ? metrics::replica_role::master
-                                                                    : metrics::replica_role::slave);
+  metrics_.set_role(replica.basic_status().role == replication::role::master ? daemon::metrics::replica_role::master
+                                                                             : daemon::metrics::replica_role::slave);
   metrics_.serving.set(current.is_serving ? 1 : 0);
   metrics_.term.set_count(history.terms.current().number);
   metrics_.serial.set_count(history.last.value());
@@ -71,4 +72,4 @@ void replica_metrics::measure_replica(const replication::replica& replica, activ
   metrics_.active_slaves.set_count(active_count);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

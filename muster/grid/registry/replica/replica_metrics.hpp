@@ -6,7 +6,7 @@
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/replication/replica.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Keeps the metrics of replication and of the catalog up to date. Use it only on the replica's strand.
 class replica_metrics {
@@ -17,10 +17,10 @@ class replica_metrics {
     std::size_t changes_waiting{0};
   };
 
-  explicit replica_metrics(metrics::registry_metrics& metrics) : metrics_{metrics} {}
+  explicit replica_metrics(daemon::metrics::registry_metrics& metrics) : metrics_{metrics} {}
 
   /// Counts the answer to a caller who has proposed a change.
-  void count_answer(const result<replication::serial>& outcome, duration latency);
+  void count_answer(const result<lineage::serial>& outcome, duration latency);
   void count_commit(std::size_t changes, duration latency);
   /// Counts a file in which this replica has saved changes that no other replica had.
   void count_saved_diverged_tail();
@@ -32,8 +32,8 @@ class replica_metrics {
   void measure_replica(const replication::replica& replica, activity current, instant now);
 
  private:
-  metrics::registry_metrics& metrics_;
+  daemon::metrics::registry_metrics& metrics_;
   instant measured_at_{};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

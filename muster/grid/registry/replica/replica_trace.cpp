@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 event trace_line(std::string_view action, message_direction direction, replication::peer_id peer) {
@@ -49,4 +49,4 @@ std::optional<event> trace_of(const replication::message& message, message_direc
       message);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,7 +6,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The direction of a message between replicas, seen from this one.
 enum class message_direction { sent, received };
@@ -18,4 +18,4 @@ enum class message_direction { sent, received };
 [[nodiscard]] std::optional<event> trace_of(const replication::message& message, message_direction direction,
                                             replication::peer_id peer, int level);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

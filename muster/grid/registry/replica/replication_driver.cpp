@@ -5,7 +5,7 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 // Loads the store: rows go to the state machine, metadata and log to the replication core.
@@ -20,7 +20,7 @@ class store_loader final : public replication::load_visitor {
   result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
     return machine_.load_row(table, key, value);
   }
-  result<void> log(replication::serial number, byte_view change) override {
+  result<void> log(lineage::serial number, byte_view change) override {
     stored.log.push_back({number, replication::shared_bytes{change}});
     return {};
   }
@@ -97,11 +97,12 @@ result<void> replication_driver::load(const replication::options& options, hooks
 
 bool replication_driver::is_serving() const {
   using enum replication::phase;
-  const auto phase = replica_->current_phase();
+  const auto core = replica_->basic_status();
+  const auto phase = core.phase;
   if (has_served_) return phase != failed;
   const bool is_started =
       phase != asking && phase != copying && phase != storing_role && phase != start_refused && phase != failed;
-  return is_started && replica_->has_database() && !replica_->is_catching_up_after_start();
+  return is_started && core.has_database && !core.is_catching_up_after_start;
 }
 
 // --- Inputs ---
@@ -114,7 +115,8 @@ replication::ticket replication_driver::add_waiter(waiter caller) {
 
 bool replication_driver::is_no_op(const catalog::change& change) const {
   // Return false if other proposals are queued: they are applied first, and `change` might have an effect after them.
-  const bool is_applied_next = replica_->accepts_changes() && !replica_->has_queued_proposals();
+  const auto core = replica_->basic_status();
+  const bool is_applied_next = core.accepts_changes && !core.has_queued_proposals;
   return is_applied_next && catalog::changes_nothing(machine_.published(), change);
 }
 
@@ -134,26 +136,28 @@ void replication_driver::barrier(change_done done) {
   replica_->handle_barrier(add_waiter({.done = std::move(done), .is_proposal = false}), strand_.now());
 }
 
-void replication_driver::promote(const std::string& successor, bool force, change_done done) {
-  replica_->handle_promotion(add_waiter({.done = std::move(done), .is_proposal = false}), successor, force,
-                             strand_.now());
+void replication_driver::run_command(const replication::operator_command& command, change_done done) {
+  replica_->handle_command(add_waiter({.done = std::move(done), .is_proposal = false}), command, strand_.now());
 }
 
-void replication_driver::bootstrap(bool force, change_done done) {
-  replica_->handle_bootstrap(add_waiter({.done = std::move(done), .is_proposal = false}), force, strand_.now());
+void replication_driver::post_message(replication::peer_id from, replication::message message) {
+  strand_.post([this, from, message = std::move(message)]() mutable {
+    trace(message, message_direction::received, from);
+    replica_->handle_message(from, std::move(message), strand_.now());
+  });
 }
 
-void replication_driver::rejoin(const std::string& name, change_done done) {
-  replica_->handle_rejoin(add_waiter({.done = std::move(done), .is_proposal = false}), name, strand_.now());
+void replication_driver::post_peer_gone(replication::peer_id peer) {
+  strand_.post([this, peer] { replica_->handle_peer_gone(peer, strand_.now()); });
 }
 
-void replication_driver::pause_takeover(bool pauses, change_done done) {
-  replica_->handle_takeover_pause(add_waiter({.done = std::move(done), .is_proposal = false}), pauses, strand_.now());
+void replication_driver::post_search_event(std::uint64_t round, replication::search_event progress) {
+  strand_.post(
+      [this, round, progress = std::move(progress)] { replica_->handle_search(round, progress, strand_.now()); });
 }
 
-void replication_driver::handle_message(replication::peer_id from, replication::message message) {
-  trace(message, message_direction::received, from);
-  replica_->handle_message(from, std::move(message), strand_.now());
+void replication_driver::post_forget_address(replication::replica_info known) {
+  strand_.post([this, known = std::move(known)] { replica_->forget_address(known, strand_.now()); });
 }
 
 void replication_driver::tick(instant now) {
@@ -179,8 +183,9 @@ void replication_driver::perform_effects() {
     had_effects = true;
   }
   has_served_ = is_serving();
-  const bool may_lack_changes = replica_->is_stale() || (replica_->own_role() == replication::role::slave &&
-                                                         replica_->current_phase() != replication::phase::active);
+  const auto core = replica_->basic_status();
+  const bool may_lack_changes =
+      core.is_stale || (core.role == replication::role::slave && core.phase != replication::phase::active);
   if (has_served_ && std::exchange(is_marked_stale_, may_lack_changes) != may_lack_changes) {
     tails_.mark_stale(may_lack_changes);
   }
@@ -210,9 +215,9 @@ void replication_driver::perform(replication::ready& effects) {
   if (effects.replicas) hooks_.on_replica_set(std::move(effects.replicas));
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
-  if (effects.discovery) {
-    hooks_.on_search(*effects.discovery);
-    peers_.discover(std::move(*effects.discovery));
+  if (effects.search) {
+    hooks_.on_search(*effects.search);
+    peers_.discover(std::move(*effects.search));
   }
   // Start the call to the arbiter from the strand, on purpose: if a commit hangs and blocks the strand, the master
   // stops renewing its record at the arbiter, and so loses its role.
@@ -240,8 +245,7 @@ void replication_driver::persist(replication::commit commit) {
   const auto outcome = store_.commit(std::move(commit));
   const auto end_time = strand_.now();
   if (outcome && changes != 0) metrics_.count_commit(changes, end_time - start_time);
-  replica_->set_digest(store_.digest());
-  replica_->handle_committed(outcome, end_time);
+  replica_->handle_committed(outcome, store_.digest(), end_time);
 }
 
 void replication_driver::report(const replication::event& core_event) {
@@ -258,4 +262,4 @@ void replication_driver::trace(const replication::message& message, message_dire
   if (const auto line = trace_of(message, direction, peer, trace_level_)) log_.write(*line);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

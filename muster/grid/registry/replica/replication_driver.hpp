@@ -17,10 +17,11 @@
 #include "muster/grid/registry/replica/transport.hpp"
 #include "muster/grid/replication/replica.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Owns the replication core (`replication::replica`, which does no I/O) and the catalog. It performs the core's
-/// *effects* (sending messages, writing commits), and answers waiting callers. Use it only on the strand.
+/// *effects* (sending messages, writing commits), and answers waiting callers. Any thread may call the `post_*`
+/// functions. Use all others only on the strand.
 class replication_driver {
  public:
   struct ports {
@@ -39,10 +40,10 @@ class replication_driver {
     std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
     std::function<void(const replication::event&)> on_event;
     /// Completes a request for a search before the transport gets it.
-    std::function<void(replication::discover&)> on_search{[](replication::discover&) {}};
+    std::function<void(replication::search_request&)> on_search{[](replication::search_request&) {}};
   };
 
-  using change_done = std::function<void(result<replication::serial>)>;
+  using change_done = std::function<void(result<lineage::serial>)>;
 
   /// `trace_level` selects which messages between replicas are logged (see `trace_of`).
   replication_driver(ports dependencies, int trace_level, std::uint64_t seed);
@@ -64,17 +65,21 @@ class replication_driver {
   /// Whether a change is certain to have no effect if it is proposed now.
   [[nodiscard]] bool is_no_op(const catalog::change& change) const;
   /// Proposes a change. `done` gets the change's serial once all active replicas have the change, or an error (see
-  /// `service::propose`).
+  /// `replica_runtime::propose`).
   void propose(const catalog::change& change, change_done done);
   /// Calls `done` once all earlier proposals are decided and this replica has verified that it is still the master, or
   /// with an error. Success proves that the state read before this call was not stale.
   void barrier(change_done done);
-  /// Makes `successor` the master, and calls `done` once it serves or the promotion has failed.
-  void promote(const std::string& successor, bool force, change_done done);
-  void bootstrap(bool force, change_done done);
-  void rejoin(const std::string& name, change_done done);
-  void pause_takeover(bool pauses, change_done done);
-  void handle_message(replication::peer_id from, replication::message message);
+  /// Runs an operator's command, and calls `done` once it has completed or failed.
+  void run_command(const replication::operator_command& command, change_done done);
+
+  // These functions pass the transport's inputs to the core, each as a task of its own on the strand.
+  void post_message(replication::peer_id from, replication::message message);
+  void post_peer_gone(replication::peer_id peer);
+  /// Reports on a search for other replicas (`transport::discover`).
+  void post_search_event(std::uint64_t round, replication::search_event progress);
+  /// Forgets the address of a known replica, because a replica of another database has answered there.
+  void post_forget_address(replication::replica_info known);
 
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const { return std::min(replica_->next_deadline(), tails_due_); }
@@ -121,4 +126,4 @@ class replication_driver {
   bool has_served_{false};  ///< keeps the replica serving while a role change repeats the start-up phases
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 std::string how_to_delete_record(const arbiter::options& arbiter) {
@@ -16,11 +16,11 @@ std::string how_to_delete_record(const arbiter::options& arbiter) {
 
 }  // namespace
 
-replication::options to_replication_options(const config::registry_settings& settings) {
+replication::options to_replication_options(const daemon::registry_settings& settings) {
   replication::options options;
   options.name = settings.replica_name;
   options.role = settings.is_master() ? replication::role::master : replication::role::slave;
-  options.master_name = config::master_replica_name;
+  options.master_name = daemon::master_replica_name;
   options.keeps_role = !settings.first_role.empty();
   // Allow a bootstrap only on a server agent, because the bootstrap command authenticates with the `root-token` file,
   // which other replicas lack.
@@ -32,7 +32,7 @@ replication::options to_replication_options(const config::registry_settings& set
   const auto& configured = settings.replication;
   options.active_slaves_min = configured.active_slaves_min;
   options.startup_check_timeout = configured.discovery_timeout;
-  options.discovery_timeout = configured.discovery_timeout;
+  options.search_timeout = configured.discovery_timeout;
   options.acknowledge_timeout = configured.acknowledge_timeout;
   options.heartbeat_interval = configured.heartbeat_interval;
   options.master_silence_timeout = configured.master_silence_timeout;
@@ -43,7 +43,7 @@ replication::options to_replication_options(const config::registry_settings& set
   options.log_bytes_max = configured.log_bytes_max;
   options.log_bytes_hard_max = std::max(options.log_bytes_hard_max, options.log_bytes_max);
   options.sessions_max = configured.slaves_max;
-  options.takeover_timeout = configured.takeover_timeout;
+  options.failover_timeout = configured.takeover_timeout;
   // With an arbiter, pause only briefly between searches for replicas, because a bootstrap or a promotion has to wait
   // until a search has ended.
   if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
@@ -53,4 +53,4 @@ replication::options to_replication_options(const config::registry_settings& set
   return options;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

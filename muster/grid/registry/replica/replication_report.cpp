@@ -1,10 +1,11 @@
 #include "muster/grid/registry/replica/replication_report.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "muster/grid/services/problems/promises.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 /// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
@@ -21,7 +22,7 @@ std::string read_version(byte_view encoded) {
 
 bool is_short_of_room(byte_view encoded) {
   const auto report = decode_replica_report(encoded);
-  return report && report->condition.disk.fault != node_protocol::disk_fault::none;
+  return report && report->condition.disk.fault != node::protocol::disk_fault::none;
 }
 
 /// The problems are read only from the reports of active replicas. Storing them would make a replica write to its disk
@@ -43,9 +44,9 @@ void add_report_readers(replication::options& options) {
   options.is_transient_change = is_transient_change;
 }
 
-replica_report with_settings(replica_report report, const config::registry_settings& settings) {
+replica_report with_settings(replica_report report, const daemon::registry_settings& settings) {
   const auto flag = [](bool is_set) { return is_set ? "1" : "0"; };
-  report.settings = {{problems::arbiter_setting, settings.arbiter.kind},
+  report.settings = {{services::problems::arbiter_setting, settings.arbiter.kind},
                      {"IceGrid.Registry.DynamicRegistration", flag(settings.dynamic_registration)},
                      {"Muster.Registry.Agents", flag(settings.services.accepts_agents)},
                      {"Muster.Registry.Deployments", flag(settings.accepts_deployments)},
@@ -60,18 +61,19 @@ replica_report with_settings(replica_report report, const config::registry_setti
 
 void describe_replication(replica_report& report, const replication_driver& driver, const replica_directory& replicas,
                           instant now) {
-  const auto& core = driver.replica();
-  report.refuses_changes = core.current_phase() == replication::phase::serving &&
-                           (!core.can_acknowledge(now) || report.condition.has_failing_disk());
-  report.conflicts = core.open_conflicts(now);
+  const auto core = driver.replica().basic_status();
+  auto health = driver.replica().health(now);
+  report.refuses_changes =
+      core.phase == replication::phase::serving && (!health.can_acknowledge || report.condition.has_failing_disk());
+  report.conflicts = std::move(health.open_conflicts);
   report.undecided_tail = driver.undecided_tail();
   report.slaves.clear();
   report.full_slaves.clear();
   const auto& own_name = report.published.name;
-  if (core.own_role() == replication::role::slave && core.has_storage_trouble()) report.full_slaves.push_back(own_name);
-  if (!core.accepts_changes()) return;
-  report.slaves = core.recent_refusals(now);
-  for (const auto& known : core.known_replicas()) {
+  if (core.role == replication::role::slave && core.has_storage_refusal) report.full_slaves.push_back(own_name);
+  if (!core.accepts_changes) return;
+  report.slaves = std::move(health.recent_refusals);
+  for (const auto& known : driver.replica().meta().known_replicas) {
     if (known.name != own_name) report.slaves.try_emplace(known.name);
     const auto* last = replicas.active()->find(known.name) == nullptr ? replicas.find_known(known.name) : nullptr;
     if (last != nullptr && std::ranges::count(last->full_slaves, known.name) != 0) {
@@ -80,4 +82,4 @@ void describe_replication(replica_report& report, const replication_driver& driv
   }
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -10,7 +10,7 @@
 #include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 /// Checks that the slave `name` is fit to become the master. Fails if it has a failing disk or an invalid certificate,
@@ -44,8 +44,8 @@ result<void> check_reachable(const published_state& state, const std::string& na
 }  // namespace
 
 void role_commands::turn(instant now) {
-  const auto& replica = ports_.driver.replica();
-  last_contact_ = replica.accepts_changes() ? now : std::max(last_contact_.load(), replica.last_contact());
+  const auto core = ports_.driver.replica().basic_status();
+  last_contact_ = core.accepts_changes ? now : std::max(last_contact_.load(), core.last_contact);
   if (nodes_arrive_at_ == instant_never && ports_.driver.is_serving()) {
     nodes_arrive_at_ = std::max(now, old_sessions_end_) + arrival_timeout_;
   }
@@ -64,17 +64,17 @@ void role_commands::handle_listening() {
 
 void role_commands::listen_to_nodes(instant now) {
   auto& replica = ports_.driver.replica();
-  const bool is_master = replica.current_phase() == replication::phase::serving;
+  const bool is_master = replica.basic_status().phase == replication::phase::serving;
   const auto state = ports_.publisher.current();
   const auto told = is_master ? state->nodes.missing_changes : decltype(heard_from_nodes_){};
-  const auto& complaints = state->nodes.complaints;
+  const auto& problem_reports = state->nodes.problem_reports;
   const std::string dissenter{
-      is_master && !complaints.empty() && is_empty_and_alone(*state) ? (*complaints.begin()).id() : ""};
+      is_master && !problem_reports.empty() && is_empty_and_alone(*state) ? (*problem_reports.begin()).id() : ""};
   const bool has_same_dissenter = std::exchange(dissenting_node_, dissenter) == dissenter;
   if (std::exchange(heard_from_nodes_, told).is_same_as(told) && has_same_dissenter) return;
-  std::optional<std::string> trouble;
+  std::optional<std::string> status_message;
   if (!dissenter.empty()) {
-    trouble = fmt::format(
+    status_message = fmt::format(
         "this master is empty, but node '{}' belongs to a grid with another database; to get that data, start the "
         "master once with --initdb-from-replica SLAVE and an Ice.Default.Locator that names that slave",
         dissenter);
@@ -82,19 +82,19 @@ void role_commands::listen_to_nodes(instant now) {
   for (const auto& node : told) {
     const auto seen = to_history(replica.history().database, node.value->history);
     if (!compare(replica.history(), seen).is_successor()) continue;
-    trouble = fmt::format(
+    status_message = fmt::format(
         "node '{}' has seen a master in the later term {}, but this master cannot reach that replica; restart that "
         "replica or restore the network to it",
         node.id(), seen.terms.current());
     break;
   }
-  replica.handle_later_term(std::move(trouble), now);
-  ports_.publisher.republish_if_trouble_changed();
+  replica.handle_later_term(std::move(status_message), now);
+  ports_.publisher.republish_if_status_changed();
 }
 
 bool role_commands::is_empty_and_alone(const published_state& state) const {
-  return is_newly_bootstrapped(ports_.driver.replica().history()) && !ports_.driver.machine().has_user_data() &&
-         state.replicas->replicas.size() == 1 && state.nodes.nodes.empty();
+  return replication::is_newly_bootstrapped(ports_.driver.replica().history()) &&
+         !ports_.driver.machine().has_user_data() && state.replicas->replicas.size() == 1 && state.nodes.nodes.empty();
 }
 
 duration role_commands::staleness() const {
@@ -127,7 +127,7 @@ void role_commands::promote_here(const std::string& name, bool force, const chan
       return;
     }
   }
-  ports_.driver.promote(name, force, after_turn(answer));
+  ports_.driver.run_command(replication::operator_commands::promote{name, force}, after_turn(answer));
 }
 
 bool role_commands::would_replace_master(const std::string& successor) const {
@@ -143,7 +143,7 @@ result<void> role_commands::check_against_nodes() const {
   const auto state = ports_.publisher.current();
   std::set<std::string> confirmers;
   std::set<std::string> servers;
-  replication::serial fork = own.last;
+  lineage::serial fork = own.last;
   std::uint64_t seen = 0;
   for (const auto& node : state->nodes.missing_changes) {
     const auto& missing = *node.value;
@@ -156,7 +156,7 @@ result<void> role_commands::check_against_nodes() const {
   }
   if (confirmers.empty()) return {};
   const auto first_few = [](const std::set<std::string>& names) {
-    const auto count = std::min(names.size(), node_protocol::missing_changes::names_max);
+    const auto count = std::min(names.size(), node::protocol::missing_changes::names_max);
     const auto end = std::next(names.begin(), static_cast<std::ptrdiff_t>(count));
     return fmt::format("'{}'{}", fmt::join(names.begin(), end, "', '"), end == names.end() ? "" : " and more");
   };
@@ -168,42 +168,48 @@ result<void> role_commands::check_against_nodes() const {
 }
 
 void role_commands::bootstrap(bool force, change_done answer) {
-  ports_.strand.post([this, force, answer = std::move(answer)] { ports_.driver.bootstrap(force, after_turn(answer)); });
+  post_command(replication::operator_commands::bootstrap{force}, std::move(answer));
 }
 
 void role_commands::rejoin(const std::string& name, change_done answer) {
-  ports_.strand.post([this, name, answer = std::move(answer)] { ports_.driver.rejoin(name, after_turn(answer)); });
+  post_command(replication::operator_commands::rejoin{name}, std::move(answer));
 }
 
 void role_commands::pause_takeover(bool pauses, change_done answer) {
-  ports_.strand.post(
-      [this, pauses, answer = std::move(answer)] { ports_.driver.pause_takeover(pauses, after_turn(answer)); });
+  post_command(replication::operator_commands::pause_failover{pauses}, std::move(answer));
+}
+
+void role_commands::post_command(replication::operator_command command, change_done answer) {
+  ports_.strand.post([this, command = std::move(command), answer = std::move(answer)] {
+    ports_.driver.run_command(command, after_turn(answer));
+  });
 }
 
 void role_commands::hand_over(int attempts, done answer) {
   ports_.strand.post([this, attempts, answer = std::move(answer)] {
-    const auto& replica = ports_.driver.replica();
-    auto record = replica.status().record;
+    auto status = ports_.driver.replica().status();
+    auto& record = status.record;
     if (!record || record->is_paused) return answer({});
     const auto last_choices = ports_.publisher.current()->replicas->last_choices();
     std::stable_partition(record->slaves.begin(), record->slaves.end(),
                           [&](const auto& slave) { return !last_choices.contains(slave.name); });
     const auto successor = std::ranges::find_if(record->slaves, [&](const auto& slave) {
-      return replica.slave_peer(slave.name) && check_fit_to_succeed(*ports_.publisher.current(), slave.name);
+      return status.slave_peer(slave.name) && check_fit_to_succeed(*ports_.publisher.current(), slave.name);
     });
     if (successor == record->slaves.end()) return answer({});
     // Forcing is safe here. On a master, `force` only overrides pending rejoin commands, and those would be lost anyway
     // when this process exits.
-    ports_.driver.promote(successor->name, /*force=*/true, [this, attempts, answer](const auto& outcome) {
+    const replication::operator_commands::promote switchover{successor->name, /*force=*/true};
+    ports_.driver.run_command(switchover, [this, attempts, answer](const auto& outcome) {
       if (outcome) return answer({});
-      const bool tries_again = attempts > 1 && ports_.driver.replica().accepts_changes();
+      const bool tries_again = attempts > 1 && ports_.driver.replica().basic_status().accepts_changes;
       tries_again ? hand_over(attempts - 1, answer) : answer(fail(outcome.error()));
     });
   });
 }
 
 role_commands::change_done role_commands::after_turn(change_done answer) const {
-  return [&strand = ports_.strand, answer = std::move(answer)](const result<replication::serial>& outcome) {
+  return [&strand = ports_.strand, answer = std::move(answer)](const result<lineage::serial>& outcome) {
     if (!strand.post([answer, outcome] { answer(outcome); })) answer(outcome);
   };
 }
@@ -212,7 +218,7 @@ role_commands::change_done role_commands::after_turn(change_done answer) const {
 
 void role_commands::shut_down(const requester& caller, const std::string& name, done answer) {
   ports_.strand.post([this, caller, name, answer = std::move(answer)] {
-    const auto slave = ports_.driver.replica().slave_peer(name);
+    const auto slave = ports_.driver.replica().status().slave_peer(name);
     if (name != own_name() && !slave) return answer(fail(errc::not_found, "no active replica is named '{}'", name));
     ports_.audit.add({caller, "shut_down_replica", name});
     if (slave) ports_.peers.shut_down(*slave);
@@ -223,22 +229,22 @@ void role_commands::shut_down(const requester& caller, const std::string& name, 
 
 void role_commands::handle_shut_down(replication::peer_id from) {
   ports_.strand.post([this, from] {
-    if (ports_.driver.replica().master_peer() == from) ports_.end_process();
+    if (ports_.driver.replica().basic_status().master_peer == from) ports_.end_process();
   });
 }
 
 void role_commands::retire(const std::string& name, done answer) {
   ports_.strand.post([this, name, answer = std::move(answer)] {
     const auto views = ports_.publisher.active_views();
-    const auto found = std::ranges::find(views, name, &problems::replica_view::name);
+    const auto found = std::ranges::find(views, name, &services::problems::replica_view::name);
     if (found == views.end()) {
       return answer(fail(errc::not_found, "no replica is named '{}'; see `muster replicas list`", name));
     }
-    if (found->presence != problems::replica_presence::missing) {
+    if (found->presence != services::problems::replica_presence::missing) {
       return answer(fail(errc::conflict, "replica '{}' is running, so it cannot be forgotten; stop it first", name));
     }
     auto& replica = ports_.driver.replica();
-    const auto known = *std::ranges::find(replica.known_replicas(), name, &replication::replica_info::name);
+    const auto known = *std::ranges::find(replica.meta().known_replicas, name, &replication::replica_info::name);
     replica.forget_replica(known, ports_.strand.now());
     ports_.publisher.republish();
     ports_.strand.post([answer] { answer({}); });  // answer after this turn has stored the change
@@ -259,9 +265,9 @@ void role_commands::forget_with_master(instant now) {
     if (refusal.empty()) listed_slaves_.insert(name);
   }
   auto& replica = ports_.driver.replica();
-  for (const auto& known : std::vector{replica.known_replicas()}) {
+  for (const auto& known : std::vector{replica.meta().known_replicas}) {
     if (before.contains(known.name)) replica.forget_replica(known, now);
   }
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -10,7 +10,7 @@
 #include "muster/grid/registry/replica/publisher.hpp"
 #include "muster/grid/registry/state/audit_trail.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Carries out the commands that change the set of replicas or their roles, such as a promotion. On a slave, it also
 /// forgets the replicas that the master has forgotten. Any thread may call its public functions, except `turn` and
@@ -38,12 +38,12 @@ class role_commands {
   /// client endpoints are closed. Call it when those endpoints are bound, and before their first request.
   void handle_listening();
 
-  /// Makes the replica `name` the master; see `replica::handle_promotion`. In addition, it fails:
+  /// Makes the replica `name` the master; see `operator_commands::promote`. In addition, it fails:
   /// - without `force`, if this slave promotes itself without a master, the arbiter does not list it as in sync, and a
   ///   node has seen changes that it lacks;
   /// - without `force`, if the master works and `name` has a failing disk or an invalid certificate, or is unreachable.
   void promote(const std::string& name, bool force, change_done answer);
-  /// Makes this empty replica the master of a new grid. `replica::handle_bootstrap` lists the errors.
+  /// Makes this empty replica the master of a new grid. `operator_commands::bootstrap` lists the errors.
   void bootstrap(bool force, change_done answer);
   /// Makes the replica `name` back up its data and replace it with a copy of the master's.
   void rejoin(const std::string& name, change_done answer);
@@ -70,6 +70,7 @@ class role_commands {
  private:
   [[nodiscard]] std::string own_name() const { return ports_.publisher.current()->own_report->published.name; }
   void promote_here(const std::string& name, bool force, const change_done& answer);
+  void post_command(replication::operator_command command, change_done answer);
   /// Whether `successor` is this slave, and neither a master nor an arbiter can confirm that its data is complete.
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;
   [[nodiscard]] result<void> check_against_nodes() const;
@@ -96,8 +97,8 @@ class role_commands {
   std::atomic<instant> last_contact_{instant::min()};
   /// The slaves that the master listed in its latest announcement, which was made in `listing_term_`.
   std::set<std::string> listed_slaves_;
-  replication::term listing_term_;
+  lineage::term listing_term_;
   std::shared_ptr<const replica_list> last_replicas_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,10 +6,10 @@
 #include "muster/grid/registry/state/registration.hpp"
 #include "muster/grid/replication/ready.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Connects this replica to the other replicas. Its functions are called on the strand, and never block or wait for a
-/// peer. The transport passes incoming messages to the `handle_*` functions of `service`, from any thread.
+/// peer. The transport passes incoming messages to the `post_*` functions of `replication_driver`.
 class transport {
  public:
   transport() = default;
@@ -17,13 +17,13 @@ class transport {
   transport& operator=(const transport&) = delete;
   virtual ~transport() = default;
 
-  /// Sends the message, or drops it if it cannot be sent. Calls `replication_inbox::handle_peer_gone` when a peer is
+  /// Sends the message, or drops it if it cannot be sent. Calls `replication_driver::post_peer_gone` when a peer is
   /// gone.
   virtual void send(replication::outgoing message) = 0;
 
-  /// Asks every reachable replica to describe itself, in parallel and within a time limit. Then calls
-  /// `replication_inbox::handle_discovery_complete`.
-  virtual void discover(replication::discover request) = 0;
+  /// Asks every reachable replica to describe itself, in parallel and within a time limit. Reports the progress
+  /// and the end to `replication_driver::post_search_event`.
+  virtual void discover(replication::search_request request) = 0;
 
   /// On a slave: forwards a server's registration to the master. `done` is called once, on any thread, within the
   /// transport's time limit.
@@ -34,8 +34,8 @@ class transport {
   virtual void shut_down(replication::peer_id slave) = 0;
   /// On a master: asks a slave to call one of its admin facets or to read one of its files. Fails with
   /// `outcome_unknown` if no answer comes within a time limit.
-  virtual void inspect(replication::peer_id slave, const node_protocol::inspection& request,
-                       const node_protocol::inspection_done& done) = 0;
+  virtual void inspect(replication::peer_id slave, const node::protocol::inspection& request,
+                       const node::protocol::inspection_done& done) = 0;
 };
 
 /// Saves a *diverged tail*: the last changes of this replica, which it must drop because its master does not have them.
@@ -57,4 +57,4 @@ class diverged_tail_files {
   virtual void mark_stale(bool /*is_stale*/) {}
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

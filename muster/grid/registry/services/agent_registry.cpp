@@ -2,39 +2,39 @@
 
 #include <limits>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-agent_registry::agent_registry(const std::string& replica_name, const config::service_settings& settings,
-                               std::vector<std::string> arbiter_endpoints, duration session_timeout, kept_file file,
+agent_registry::agent_registry(const std::string& replica_name, const daemon::service_settings& settings,
+                               std::vector<std::string> arbiter_endpoints, duration session_timeout, state_store file,
                                const ports& dependencies)
     : ports_{dependencies},
       old_sessions_end_{instant{} + session_timeout},
-      hub_{settings, replica_name},
-      roster_{settings, std::move(file), ports_.wall_clock_ms, hub_, ports_.log},
+      sessions_{settings, replica_name},
+      tracker_{settings, std::move(file), ports_.wall_clock_ms, sessions_, ports_.log},
       facts_{.arbiter_endpoints = std::move(arbiter_endpoints)} {}
 
 void agent_registry::publish() {
-  hub_.handle_tick(ports_.strand.now());
-  ports_.publisher.set_agents(hub_.reports().current());
+  sessions_.handle_tick(ports_.strand.now());
+  ports_.publisher.set_agents(sessions_.reports().current());
 }
 
 void agent_registry::serve() {
   const auto state = ports_.publisher.current();
   update_facts(*state);
-  hub_.handle_staleness(state->is_stale, ports_.strand.now());
-  auto effects = hub_.poll_ready(state->services, state->knows_services, facts_, ports_.strand.now());
+  sessions_.handle_staleness(state->is_stale, ports_.strand.now());
+  auto effects = sessions_.poll_ready(state->services, state->knows_services, facts_, ports_.strand.now());
   for (const auto& entry : effects.events) ports_.log.write(entry);
   for (auto& [links, content] : effects.messages) {
-    const node_protocol::to_node data = node_protocol::agent_data{std::move(content)};
+    const node::protocol::to_node data = node::protocol::agent_data{std::move(content)};
     for (const auto link : links) ports_.nodes.send_to_agent(link, data);
   }
-  roster_.follow(effects.presence, *state, ports_.strand.now());
-  ports_.publisher.set_lost_agents(roster_.lost());
+  tracker_.follow(effects.presence, *state, ports_.strand.now());
+  ports_.publisher.set_lost_agents(tracker_.lost());
   for (auto& wanted : effects.wakes) ports_.on_demand_starter.wake(std::move(wanted));
   for (auto& [link, content] : effects.forwarded) {
-    auto* call = std::get_if<agents::http_call>(&content);
+    auto* call = std::get_if<services::agents::http_call>(&content);
     call != nullptr ? begin_call(link, std::move(*call))
-                    : cancel_calls(link, std::get<agents::http_cancel>(content).id);
+                    : cancel_calls(link, std::get<services::agents::http_cancel>(content).id);
   }
 }
 
@@ -52,7 +52,7 @@ void agent_registry::retire(const std::string& name, std::function<void(const re
                        server.id(), name));
     }
     // Answer after this turn has published the change.
-    ports_.strand.post([done, outcome = roster_.forget(name)] { done(outcome); });
+    ports_.strand.post([done, outcome = tracker_.forget(name)] { done(outcome); });
   });
 }
 
@@ -60,7 +60,7 @@ void agent_registry::update_facts(const published_state& state) {
   if (!tokens_.is_same_as(state.view.state.tokens()) || facts_.requires_token() != state.requires_token) {
     tokens_ = state.view.state.tokens();
     facts_.tokens = list_of(tokens_);
-    if (state.requires_token) facts_.tokens.insert(facts_.tokens.begin(), agents::anonymous_without_right());
+    if (state.requires_token) facts_.tokens.insert(facts_.tokens.begin(), services::agents::anonymous_without_right());
   }
   if (replicas_ == state.replicas && master_name_ == state.master_name) return;
   replicas_ = state.replicas;
@@ -71,26 +71,26 @@ void agent_registry::update_facts(const published_state& state) {
   facts_.peers = std::move(snapshot.peers);
 }
 
-void agent_registry::begin_call(agents::link_id link, agents::http_call call) {
+void agent_registry::begin_call(services::agents::link_id link, services::agents::http_call call) {
   const call_key key{link, call.id};
   const auto is_open = std::make_shared<std::atomic<bool>>(true);
   if (!routes_ || !open_calls_.emplace(key, is_open).second) return;
-  auto answer = [this, &strand = ports_.strand, key](agents::http_answer given) {
+  auto answer = [this, &strand = ports_.strand, key](services::agents::http_answer given) {
     strand.post([this, key, given = std::move(given)]() mutable {
       if (!open_calls_.contains(key)) return;
       if (!given.is_event) open_calls_.erase(key);
       given.id = key.second;
-      hub_.handle_answer(key.first, std::move(given));
+      sessions_.handle_answer(key.first, std::move(given));
     });
   };
   routes_({std::move(call), std::move(answer), is_open});
 }
 
-void agent_registry::cancel_calls(agents::link_id link, std::uint64_t id) {
+void agent_registry::cancel_calls(services::agents::link_id link, std::uint64_t id) {
   const auto first = open_calls_.lower_bound({link, id});
   const auto end = open_calls_.upper_bound({link, id != 0 ? id : std::numeric_limits<std::uint64_t>::max()});
   for (auto next = first; next != end; ++next) *next->second = false;
   open_calls_.erase(first, end);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -7,46 +7,46 @@
 #include <string>
 #include <vector>
 #include "muster/base/event.hpp"
-#include "muster/grid/registry/state/kept_file.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
-#include "muster/grid/services/agents/hub.hpp"
-#include "muster/grid/services/agents/roster.hpp"
+#include "muster/grid/registry/state/state_store.hpp"
+#include "muster/grid/services/agents/agent_sessions.hpp"
+#include "muster/grid/services/agents/known_agents.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-/// Maintains the list of known agents (`agents::roster`): updates it from the reports of this replica and the other
-/// replicas, and saves it. Use it only on the replica's strand.
+/// Maintains the list of known agents (`services::agents::known_agents`): updates it from the reports of this replica
+/// and the other replicas, and saves it. Use it only on the replica's strand.
 class agent_tracker {
  public:
-  agent_tracker(const config::service_settings& settings, kept_file file, std::function<std::int64_t()> wall_clock_ms,
-                agents::hub& hub, event_log& log);
+  agent_tracker(const daemon::service_settings& settings, state_store file, std::function<std::int64_t()> wall_clock_ms,
+                services::agents::agent_sessions& sessions, event_log& log);
 
-  /// Updates the roster from `changes` and from the other replicas' reports. Call it in each turn.
-  void follow(const std::vector<agents::presence_change>& changes, const published_state& state, instant now);
-  /// Removes a missing agent from the roster. Unless an active replica reports the agent as missing, it fails with
-  /// `conflict` if the roster still has the agent, and otherwise with `not_found`.
+  /// Updates the list from `changes` and from the other replicas' reports. Call it in each turn.
+  void follow(const std::vector<services::agents::presence_change>& changes, const published_state& state, instant now);
+  /// Removes a missing agent from the list. Unless an active replica reports the agent as missing, it fails with
+  /// `conflict` if the list still has the agent, and otherwise with `not_found`.
   [[nodiscard]] result<void> forget(const std::string& agent);
-  /// Writes the roster to disk. `follow` calls it once a second while the roster changes, and otherwise once a minute.
+  /// Writes the list to disk. `follow` calls it once a second while the list changes, and otherwise once a minute.
   void save();
 
-  [[nodiscard]] const agents::lost_agents& lost() const noexcept { return roster_.lost(); }
-  [[nodiscard]] std::set<std::string> expected() const { return roster_.expected(); }
-  [[nodiscard]] const agents::roster_summary& summary() const noexcept { return summary_; }
+  [[nodiscard]] const services::agents::lost_agents& lost() const noexcept { return known_agents_.lost(); }
+  [[nodiscard]] std::set<std::string> expected() const { return known_agents_.expected(); }
+  [[nodiscard]] const services::agents::known_agents_summary& summary() const noexcept { return summary_; }
 
  private:
   const bool accepts_agents_;
-  const kept_file file_;
+  const state_store file_;
   const std::function<std::int64_t()> wall_clock_ms_;
-  agents::hub& hub_;
+  services::agents::agent_sessions& sessions_;
   event_log& log_;
-  agents::roster roster_;
-  agents::roster_summary summary_;
-  std::shared_ptr<const replica_list> replicas_;  ///< the replicas' reports that were last merged into `roster_`
+  services::agents::known_agents known_agents_;
+  services::agents::known_agents_summary summary_;
+  std::shared_ptr<const replica_list> replicas_;  ///< the replicas' reports that were last merged into `known_agents_`
   bool has_waited_{false};
   std::uint64_t summarised_version_{0};
-  std::uint64_t saved_version_{roster_.version()};
+  std::uint64_t saved_version_{known_agents_.version()};
   instant saved_at_{};
   std::string logged_failure_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

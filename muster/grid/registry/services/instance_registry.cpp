@@ -3,8 +3,9 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/services/edits.hpp"
+#include "muster/grid/services/sources.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 /// Returns the address at which other machines reach the caller. A caller on loopback runs on the master's machine, so
@@ -29,6 +30,7 @@ void instance_registry::edit(const requester& caller, catalog::service_edit want
     }
     const bool is_unsure = is_unsure_about(wanted);
     auto proposed = monitor_.handle_request(std::move(wanted), ports_.strand.now());
+    publish_outputs();
     if (proposed) return propose(caller, *std::move(proposed), done);
     is_unsure ? answer_after_barrier({}, done) : done({});
   });
@@ -36,7 +38,7 @@ void instance_registry::edit(const requester& caller, catalog::service_edit want
 }
 
 void instance_registry::answer_after_barrier(result<void> answer, const edit_done& done) const {
-  ports_.barrier([answer = std::move(answer), done](const result<replication::serial>& confirmed) {
+  ports_.barrier([answer = std::move(answer), done](const result<lineage::serial>& confirmed) {
     done(confirmed ? answer : fail(confirmed.error()));
   });
 }
@@ -128,13 +130,17 @@ result<void> instance_registry::admit(const requester& caller, catalog::check_de
 
 void instance_registry::propose(const requester& caller, services::proposal proposed, edit_done done) {
   const catalog::change change = catalog::change_services{ports_.wall_clock_ms(), proposed.edit};
-  const bool is_news = !changes_nothing(ports_.current()->view.state, change);
-  ports_.propose(change, [this, is_news, record = audit_record_of(caller, change), proposed = std::move(proposed),
-                          done = std::move(done)](const result<replication::serial>& outcome) {
+  const bool sets_output = std::holds_alternative<catalog::set_check_output>(proposed.edit);
+  if (sets_output && !ports_.do_replicas_run({0, 10})) {
+    return monitor_.handle_outcome(proposed, /*has_succeeded=*/false, ports_.strand.now());
+  }
+  const bool is_update = !sets_output && !changes_nothing(ports_.current()->view.state, change);
+  ports_.propose(change, [this, is_update, record = audit_record_of(caller, change), proposed = std::move(proposed),
+                          done = std::move(done)](const result<lineage::serial>& outcome) {
     monitor_.handle_outcome(proposed, outcome.has_value(), ports_.strand.now());
     if (outcome) unsure_.clear();  // changes are acknowledged in order, so all earlier ones are too
     if (!outcome && outcome.error().code == errc::outcome_unknown) unsure_.insert(proposed.subject);
-    if (is_news) ports_.audit.add(record, outcome);
+    if (is_update) ports_.audit.add(record, outcome);
     if (done) done(outcome ? result<void>{} : fail(outcome.error()));
   });
 }
@@ -147,6 +153,26 @@ void instance_registry::tick(instant now) {
 void instance_registry::follow_state() {
   const auto state = ports_.current();
   monitor_.handle_state(state->view.state, state->accepts_changes, ports_.strand.now());
+  publish_outputs();
+}
+
+void instance_registry::publish_outputs() {
+  if (unstored_.load()->is_same_as(monitor_.unstored())) return;
+  unstored_ = std::make_shared<const services::unstored_results>(monitor_.unstored());
+}
+
+services::instance instance_registry::with_latest_outputs(services::instance one) const {
+  const auto unstored = unstored_.load();
+  if (unstored->empty() || one.source != services::source::registered || one.host) return one;
+  const auto record = std::make_shared<catalog::registration>(*one.record);
+  for (auto& [check, last] : record->checks) {
+    if (const auto* latest = unstored->get(check.id); latest != nullptr && latest->status == last.status) {
+      last = *latest;
+    }
+  }
+  one.record = record;
+  one.verdict = services::instance_of(record).verdict;
+  return one;
 }
 
 void instance_registry::perform_effects() {
@@ -163,4 +189,4 @@ void instance_registry::perform_effects() {
   }
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

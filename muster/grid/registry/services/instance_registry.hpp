@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -7,16 +8,17 @@
 #include <string>
 #include <utility>
 #include "muster/base/executor.hpp"
+#include "muster/base/release.hpp"
 #include "muster/grid/registry/replica/replication_driver.hpp"
 #include "muster/grid/registry/services/loopback_checks.hpp"
 #include "muster/grid/registry/state/audit_trail.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/services/monitor.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Validates and proposes changes of registered instances, and drives the `services::monitor`, which tracks their
-/// health. Any thread may call `edit`; call the other functions only on the strand.
+/// health. Any thread may call `edit` and `with_latest_outputs`; call the other functions only on the strand.
 class instance_registry {
  public:
   struct ports {
@@ -28,16 +30,20 @@ class instance_registry {
     std::function<void(replication_driver::change_done)> barrier;
     std::function<std::int64_t()> wall_clock_ms;
     replica_inspections& inspections;
+    std::function<bool(release)> do_replicas_run;
   };
   using edit_done = std::function<void(const result<void>&)>;
 
-  instance_registry(config::service_settings settings, ports dependencies)
+  instance_registry(daemon::service_settings settings, ports dependencies)
       : settings_{std::move(settings)}, ports_{std::move(dependencies)} {}
 
   /// Validates an edit, adds the caller's address to it, and proposes it. Fails with `permission_denied` if the edit
-  /// has a check that the master may not run, and with the errors of `service::propose` and `services::claims::check`.
-  /// A TTL renewal succeeds even on a replica that accepts no changes.
+  /// has a check that the master may not run, and with the errors of `replica_runtime::propose` and
+  /// `services::claims::check`. A TTL renewal succeeds even on a replica that accepts no changes.
   void edit(const requester& caller, catalog::service_edit wanted, const edit_done& done);
+
+  /// Returns the instance with the outputs that this master has not stored yet, and with the reason that they give.
+  [[nodiscard]] services::instance with_latest_outputs(services::instance one) const;
 
   /// Handles the monitor's timers. In each turn of the strand, call it before the database commit, and call
   /// `follow_state` after the commit.
@@ -55,12 +61,15 @@ class instance_registry {
   void answer_after_barrier(result<void> answer, const edit_done& done) const;
   [[nodiscard]] bool is_unsure_about(const catalog::service_edit& edit) const;
   void perform_effects();
+  void publish_outputs();
 
-  const config::service_settings settings_;
+  const daemon::service_settings settings_;
   const ports ports_;
   services::monitor monitor_{settings_};
   loopback_checks checks_{ports_.strand, ports_.current, ports_.inspections, ports_.prober};
+  std::atomic<std::shared_ptr<const services::unstored_results>> unstored_{
+      std::make_shared<const services::unstored_results>()};
   std::set<std::string> unsure_;  ///< the instances with a change that is stored here, but perhaps not acknowledged
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

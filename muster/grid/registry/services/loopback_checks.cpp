@@ -5,7 +5,7 @@
 #include <utility>
 #include "muster/grid/catalog/registration_rules.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr std::string_view runner_prefix = "replica ";
@@ -16,14 +16,14 @@ constexpr std::int64_t delegated_timeout_ms_max = 9000;
 /// replica from making its machine's instances critical.
 constexpr duration runner_absence_max = std::chrono::seconds{15};
 
-node_protocol::inspection_result to_reply(const services::probe_outcome& outcome) {
+node::protocol::inspection_result to_reply(const services::probe_outcome& outcome) {
   bytes content{static_cast<std::uint8_t>(outcome.status), static_cast<std::uint8_t>(outcome.was_heard ? 1 : 0)};
   content.insert(content.end(), outcome.output.begin(), outcome.output.end());
-  return node_protocol::facet_reply{/*is_ok=*/true, std::move(content)};
+  return node::protocol::facet_reply{/*is_ok=*/true, std::move(content)};
 }
 
-std::optional<services::probe_outcome> from_reply(const result<node_protocol::inspection_result>& answer) {
-  const auto* reply = answer ? std::get_if<node_protocol::facet_reply>(&*answer) : nullptr;
+std::optional<services::probe_outcome> from_reply(const result<node::protocol::inspection_result>& answer) {
+  const auto* reply = answer ? std::get_if<node::protocol::facet_reply>(&*answer) : nullptr;
   if (reply == nullptr || reply->results.size() < 2 || reply->results[0] >= catalog::health_names.size()) {
     return std::nullopt;
   }
@@ -52,7 +52,7 @@ void loopback_checks::run(const services::probe& wanted, const probe_done& done)
 }
 
 void loopback_checks::run_at(const std::string& replica, const services::probe& wanted, const probe_done& done) {
-  const node_protocol::facet_call call{std::string{replica_inspections::check_facet}, wanted.check.id};
+  const node::protocol::facet_call call{std::string{replica_inspections::check_facet}, wanted.check.id};
   inspections_.inspect(replica, call, [this, &strand = strand_, replica, wanted, done](const auto& answer) {
     strand.post([this, replica, wanted, done, outcome = from_reply(answer)] {
       if (!outcome) return run_without(replica, wanted, done);
@@ -74,7 +74,7 @@ void loopback_checks::run_without(const std::string& replica, const services::pr
   done({catalog::health::critical, fmt::format("replica '{}', which runs this check, does not answer", replica)});
 }
 
-void loopback_checks::run_for_master(const std::string& check_id, const node_protocol::inspection_done& done) {
+void loopback_checks::run_for_master(const std::string& check_id, const node::protocol::inspection_done& done) {
   const auto state = current_();
   const auto* owner = state->view.state.services().find_owner_of_check(check_id);
   auto check = owner != nullptr ? owner->find_check(check_id)->definition : catalog::check_definition{};
@@ -96,4 +96,4 @@ void loopback_checks::run_here(services::probe wanted, const probe_done& done) {
   prober_->run(wanted, done);
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,7 +9,7 @@
 #include "muster/grid/registry/services/prober.hpp"
 #include "muster/grid/registry/state/published_state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Runs each health check on the right replica. A loopback address in a check refers to the machine of the replica that
 /// received the registration. The master schedules such a check like any other, but delegates each run to that replica.
@@ -30,7 +30,7 @@ class loopback_checks {
  private:
   void run_at(const std::string& replica, const services::probe& wanted, const probe_done& done);
   void run_without(const std::string& replica, const services::probe& wanted, const probe_done& done);
-  void run_for_master(const std::string& check_id, const node_protocol::inspection_done& done);
+  void run_for_master(const std::string& check_id, const node::protocol::inspection_done& done);
   void run_here(services::probe wanted, const probe_done& done);
 
   executor& strand_;
@@ -40,4 +40,4 @@ class loopback_checks {
   std::map<std::string, instant> missed_since_;  ///< when each replica first failed to answer, by name
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

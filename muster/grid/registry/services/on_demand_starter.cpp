@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 // The minimum times between two starts of a server, so that a program that exits immediately is not started in a tight
@@ -19,7 +19,7 @@ void on_demand_starter::wake(services::wake_request wanted) {
 }
 
 void on_demand_starter::start_one(const services::wake_request& wanted) {
-  using node_protocol::server_state;
+  using node::protocol::server_state;
   const auto state = current_();
   const auto now = strand_.now();
   std::erase_if(asked_at_, [&](const auto& entry) { return entry.second < now - restart_pause_after_failure; });
@@ -27,7 +27,7 @@ void on_demand_starter::start_one(const services::wake_request& wanted) {
   // Prefer a server without a fault, and otherwise the server whose last failure is oldest.
   const auto rank_of = [](const deployment::reported_server& server) {
     const auto& condition = server.status.condition;
-    return std::pair{condition.fault != node_protocol::server_fault::none ? condition.last_failure.time_ms : 0,
+    return std::pair{condition.fault != node::protocol::server_fault::none ? condition.last_failure.time_ms : 0,
                      server.status.state == server_state::deactivating};
   };
   const deployment::reported_server* chosen = nullptr;
@@ -42,13 +42,13 @@ void on_demand_starter::start_one(const services::wake_request& wanted) {
   }
   if (chosen == nullptr) return;
   const auto& id = chosen->status.id;
-  const bool has_fault = chosen->status.condition.fault != node_protocol::server_fault::none;
+  const bool has_fault = chosen->status.condition.fault != node::protocol::server_fault::none;
   const auto [entry, is_new] = asked_at_.try_emplace(id);
   if (!is_new && (has_fault || now < entry->second + restart_pause)) return;
   entry->second = instant_never;
   log_.write(event{severity::info, "service_woken"}.with("service", wanted.service).with("server", id));
-  nodes_.send(chosen->node, node_protocol::start_server{id},
+  nodes_.send(chosen->node, node::protocol::start_server{id},
               [this, id](const deployment::request_outcome&) { asked_at_[id] = strand_.now(); });
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,7 +9,7 @@
 #include "muster/grid/registry/state/published_state.hpp"
 #include "muster/grid/services/wake.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Starts one server of an idle on-demand service. It needs no master. All replicas choose the same server, so callers
 /// that wait at different replicas share one start.
@@ -33,4 +33,4 @@ class on_demand_starter {
   std::map<std::string, instant> asked_at_;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

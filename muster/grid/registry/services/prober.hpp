@@ -5,7 +5,7 @@
 #include "muster/grid/services/call_policy.hpp"
 #include "muster/grid/services/probe.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Runs a replica's HTTP, TCP and gRPC health checks. It is called on the strand, and must not block.
 class prober {
@@ -21,4 +21,4 @@ class prober {
   virtual void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) = 0;
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

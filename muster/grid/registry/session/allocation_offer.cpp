@@ -4,7 +4,7 @@
 
 #include "muster/grid/registry/session/allocation_table.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 void allocation_table::handle_offer(offer new_offer) {
   if (new_offer == offer_) return;
@@ -20,7 +20,7 @@ void allocation_table::handle_offer(offer new_offer) {
     }
   }
   pending_queues pending;
-  for (const auto& [target, target_queue] : queues_) add_pending(target_queue, pending);
+  for (auto& [target, target_queue] : queues_) add_pending(target_queue, pending);
   serve(std::move(pending));
 }
 
@@ -61,4 +61,4 @@ void allocation_table::restore_holders() {
   for (const auto& server : offer_) update_owner(server.id);
 }
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

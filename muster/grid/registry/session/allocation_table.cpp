@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/identity.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 namespace {
 
 error already_held_error() { return {errc::conflict, "already allocated by the session"}; }
@@ -85,7 +85,7 @@ std::optional<allocation_ticket> allocation_table::queue::first_ticket_of(sessio
   return first->second;
 }
 
-void allocation_table::add_pending(const queue& target_queue, pending_queues& pending) {
+void allocation_table::add_pending(queue& target_queue, pending_queues& pending) {
   if (!target_queue.tickets.empty()) pending.emplace(*target_queue.tickets.begin(), &target_queue);
 }
 
@@ -103,21 +103,29 @@ void allocation_table::serve(pending_queues pending) {
   }
 }
 
-std::optional<allocation_table::match> allocation_table::oldest_grantable(const queue& target_queue) {
+// Examines the candidates in a random order, so that each object that the request could get is equally likely. The
+// search ends at the first object for the queue's oldest request.
+std::optional<allocation_table::match> allocation_table::oldest_grantable(queue& target_queue) {
   if (target_queue.tickets.empty()) return std::nullopt;
   std::optional<match> oldest;
-  std::uint64_t tied_objects = 0;
-  for (auto* object : target_queue.candidates) {
-    if (object->is_held) continue;
+  auto& candidates = target_queue.candidates;
+  for (auto remaining = candidates.size(); remaining > 0; --remaining) {
+    std::swap(candidates[random_.below(remaining)], candidates[remaining - 1]);
+    auto* object = candidates[remaining - 1];
+    ++examined_count_;
+    if (object->is_held) {
+      object->dropped_by.push_back(&target_queue);
+      candidates[remaining - 1] = candidates.back();
+      candidates.pop_back();
+      continue;
+    }
     const auto& holders = object->server->holders;
     const bool is_reserved = object->server->is_exclusive && !holders.empty();
     if (is_reserved && holders.size() > 1) continue;
     const auto ticket =
         is_reserved ? target_queue.first_ticket_of(holders.begin()->first) : *target_queue.tickets.begin();
-    if (!ticket || (oldest && *ticket > oldest->ticket)) continue;
-    if (oldest && *ticket < oldest->ticket) tied_objects = 0;
-    // Reservoir sampling: each object that the request could get is equally likely.
-    if (random_.chance(1, ++tied_objects)) oldest = match{*ticket, object};
+    if (ticket && (!oldest || *ticket < oldest->ticket)) oldest = match{*ticket, object};
+    if (ticket == *target_queue.tickets.begin()) break;
   }
   return oldest;
 }
@@ -188,6 +196,7 @@ void allocation_table::release(session_id holder, object_state& object, pending_
     add_pending(queues_.at(freed.type), pending);
   };
   object.is_held = false;
+  for (auto* target_queue : std::exchange(object.dropped_by, {})) target_queue->candidates.push_back(&object);
   --held_count_;
   sessions_.at(holder).objects.erase(object.offered->id);
   effects_.changed_sessions.insert(holder);
@@ -225,4 +234,4 @@ std::optional<session_id> allocation_table::owner_of(const std::string& server) 
   return found == owners_.end() ? std::nullopt : std::optional{found->second};
 }
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

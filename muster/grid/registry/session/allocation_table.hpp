@@ -14,7 +14,7 @@
 #include "muster/grid/registry/session/offer.hpp"
 #include "muster/grid/registry/session/session_table.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 /// A request asks for one object by identity, or for any object of a type.
 using allocation_target = std::variant<Ice::Identity, std::string>;
@@ -59,8 +59,8 @@ struct allocation_effects {
 ///   objects are not granted until at most one holder is left. A new offer that makes a server non-exclusive takes
 ///   effect only when the server has no owner.
 ///
-/// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer, plus a pass over the
-/// objects that the affected requests could get.
+/// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer. It also passes over the
+/// free objects that a request cannot get because another session owns their server.
 class allocation_table {
  public:
   explicit allocation_table(std::uint64_t seed, allocation_limits limits = {}) : limits_{limits}, random_{seed} {}
@@ -90,8 +90,11 @@ class allocation_table {
   [[nodiscard]] std::optional<session_id> owner_of(const std::string& server) const;
   [[nodiscard]] std::size_t held_count() const noexcept { return held_count_; }
   [[nodiscard]] std::size_t waiting_count() const noexcept { return waiters_.size(); }
+  /// How often the table has examined an object for a request.
+  [[nodiscard]] std::uint64_t examined_count() const noexcept { return examined_count_; }
 
  private:
+  struct queue;
   struct server_state {
     const offered_server* offered{nullptr};
     /// True if only one session at a time may hold this server's objects. If a new offer lifts that restriction, it
@@ -103,9 +106,11 @@ class allocation_table {
     const offered_object* offered{nullptr};
     server_state* server{nullptr};
     bool is_held{false};
+    std::vector<queue*> dropped_by{};  ///< the queues to whose `candidates` the object returns when it is released
   };
   /// The waiting requests for one object or type, and the objects that can satisfy them.
   struct queue {
+    /// In no particular order. A search drops each held object that it meets, so no later search meets it again.
     std::vector<object_state*> candidates;
     /// Used only if the target is a type. False if all servers that have an object of this type are disabled.
     bool is_enabled{false};
@@ -128,7 +133,7 @@ class allocation_table {
     object_state* object;
   };
   /// The queues that `serve` has yet to check. The key is the ticket of the queue's next request to check.
-  using pending_queues = std::map<allocation_ticket, const queue*>;
+  using pending_queues = std::map<allocation_ticket, queue*>;
 
   // Rebuilds `servers_`, `objects_` and `queues_` from `offer_`. Defined in allocation_offer.cpp.
   void index_offer();
@@ -138,9 +143,9 @@ class allocation_table {
   [[nodiscard]] static error unknown_target_error(const allocation_target& target);
   void enqueue(allocation_ticket ticket, const waiter& request);
   void finish(allocation_ticket ticket, result<Ice::Identity> outcome);
-  static void add_pending(const queue& target_queue, pending_queues& pending);
+  static void add_pending(queue& target_queue, pending_queues& pending);
   void serve(pending_queues pending);
-  [[nodiscard]] std::optional<match> oldest_grantable(const queue& target_queue);
+  [[nodiscard]] std::optional<match> oldest_grantable(queue& target_queue);
   void grant(const match& next_match);
   void hold(session_id holder, object_state& object);
   void release(session_id holder, object_state& object, pending_queues& pending);
@@ -160,8 +165,9 @@ class allocation_table {
   std::map<allocation_ticket, waiter> waiters_;
   std::set<std::pair<instant, allocation_ticket>> deadlines_;
   std::size_t held_count_{0};
+  std::uint64_t examined_count_{0};
   std::uint64_t last_ticket_{0};
   allocation_effects effects_;
 };
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 namespace {
 
 class allocating : public ::testing::Test {
@@ -50,6 +50,28 @@ TEST_F(allocating, by_type_spreads_evenly) {
   EXPECT_NEAR(seats, 500, 60);
 }
 
+TEST_F(allocating, by_type_does_not_examine_all_objects_for_each_request) {
+  constexpr std::uint64_t seats = 1000;
+  offer servers;
+  for (std::uint64_t i = 0; i < seats; ++i) {
+    const auto name = std::to_string(i);
+    servers.push_back({.id = name, .is_exclusive = i % 2 == 0, .objects = {{{name, ""}, "::Seat"}}});
+  }
+  table_.handle_offer(std::move(servers));
+  std::set<std::string> granted;
+  for (std::uint64_t requester = 1; requester <= seats; ++requester) granted.insert(allocate(requester, "::Seat"));
+  EXPECT_EQ(granted.size(), seats);
+  // All objects are held. Each further request waits, and gets the object of a session that ends.
+  for (std::uint64_t requester = seats + 1; requester <= 2 * seats; ++requester) {
+    ASSERT_EQ(allocate(requester, "::Seat"), "waits");
+    const auto freed = *table_.objects_of(session_id{requester - seats}).begin();
+    table_.handle_ended(session_id{requester - seats});
+    ASSERT_EQ(table_.poll_effects({}).answers.at(0).outcome.value().name, freed.name);
+  }
+  // Each of the grants examines its object once, and one later search drops it.
+  EXPECT_LE(table_.examined_count(), 4 * seats);
+}
+
 TEST_F(allocating, reports_a_new_owner_even_if_the_same_session_gets_the_server_again) {
   EXPECT_EQ(allocate(2, Ice::Identity{"stool", ""}), "stool");
   EXPECT_EQ(allocate(1, "::Seat"), "seat");
@@ -62,4 +84,4 @@ TEST_F(allocating, reports_a_new_owner_even_if_the_same_session_gets_the_server_
 }
 
 }  // namespace
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

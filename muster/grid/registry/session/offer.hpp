@@ -6,7 +6,7 @@
 
 #include <Ice/Identity.h>
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 /// Decides whether a request for any object of a type may get this server's objects. A request for one particular
 /// object ignores the availability. The values are ordered from best to worst.
@@ -36,4 +36,4 @@ struct offered_server {
 /// The servers and objects that sessions can allocate. Server ids and object identities are unique.
 using offer = std::vector<offered_server>;
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -1,6 +1,6 @@
 #include "muster/grid/registry/session/router_filter.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 std::vector<filter_call> router_filter::update(filter_entries allocated) {
   constexpr std::size_t length_bytes = 10;  // Ice needs up to 5 bytes each for the lengths of name and category
@@ -25,4 +25,4 @@ std::vector<filter_call> router_filter::update(filter_entries allocated) {
   return calls;
 }
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

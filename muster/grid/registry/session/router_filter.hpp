@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 /// For each session, a Glacier2 router keeps three sets of filter entries, one of each kind. The router forwards a
 /// request that matches any entry. While all three sets are empty, it forwards every request.
@@ -51,4 +51,4 @@ class router_filter {
   filter_entries current_;
 };
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -4,7 +4,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 std::string_view to_string(session_kind kind) noexcept {
   switch (kind) {
@@ -106,4 +106,4 @@ const session_info* session_table::find(session_id id) const noexcept {
   return found == sessions_.end() ? nullptr : &found->second;
 }
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -14,7 +14,7 @@
 #include "muster/base/result.hpp"
 #include "muster/base/strong.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 /// Identifies a session within this process. An id is never reused, so an id kept after its session has ended cannot
 /// reach another session. The id need not be secret: clients call their session through an Ice object with a separate
@@ -100,4 +100,4 @@ class session_table {
   std::size_t counts_[session_kind_count]{};
 };
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 namespace {
 
 using std::chrono::seconds;
@@ -216,4 +216,4 @@ RC_GTEST_PROP(session_table, agrees_with_a_map_of_deadlines, ()) {
 }
 
 }  // namespace
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

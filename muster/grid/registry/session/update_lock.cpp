@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 namespace {
 
@@ -48,4 +48,4 @@ std::unexpected<access_denied> update_lock::denied() const {
   return std::unexpected<access_denied>{access_denied{session_ != no_session, user_}};
 }
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -8,7 +8,7 @@
 #include "muster/base/error.hpp"
 #include "muster/grid/registry/session/session_table.hpp"
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 
 /// Why a session may not take the lock, release it, or change applications.
 struct access_denied {
@@ -54,4 +54,4 @@ class update_lock {
   std::string user_;
 };
 
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

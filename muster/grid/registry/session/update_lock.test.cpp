@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::session {
+namespace muster::grid::registry::session {
 namespace {
 
 constexpr session_id alice{1};
@@ -71,4 +71,4 @@ TEST(update_lock, is_free_once_its_session_has_ended) {
 }
 
 }  // namespace
-}  // namespace muster::session
+}  // namespace muster::grid::registry::session

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 std::string join_truncated(std::span<const std::string> items, std::string_view separator) {
   constexpr std::size_t items_max = 100;
@@ -14,4 +14,4 @@ std::string join_truncated(std::span<const std::string> items, std::string_view 
   return text;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -11,7 +11,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// How an administrator's request failed. `IceGrid::Admin` has an exception for each value.
 enum class admin_failure : std::uint8_t {
@@ -66,4 +66,4 @@ using admin_answer = std::function<void(const admin_result<T>&)>;
 /// enough for a reply.
 [[nodiscard]] std::string join_truncated(std::span<const std::string> items, std::string_view separator);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -1,11 +1,11 @@
 #include "muster/grid/registry/state/audit_trail.hpp"
-#include "muster/grid/services/problems/findings.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 
 #include <variant>
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr duration audit_write_interval = std::chrono::milliseconds{50};
@@ -57,7 +57,7 @@ struct change_recorder {
   audit_record operator()(const catalog::record_rollout& change) const {
     const auto& record = *change.record;
     auto detail = fmt::format("{}; {}", to_string(record.stage), progress_text(record));
-    if (!record.failure.empty()) detail.append("; ").append(problems::without_secrets(record.failure));
+    if (!record.failure.empty()) detail.append("; ").append(services::problems::read_failure(record.failure).summary);
     return {.action = record.is_restart() ? "roll_restart" : "roll_application",
             .subject = fmt::to_string(fmt::join(record.applications, ",")),
             .detail = std::move(detail)};
@@ -91,9 +91,9 @@ void audit_trail::add(audit_record record) {
   records_.push_back(std::move(record));
 }
 
-void audit_trail::add(audit_record record, const result<replication::serial>& outcome) {
+void audit_trail::add(audit_record record, const result<lineage::serial>& outcome) {
   if (!outcome && outcome.error().code != errc::outcome_unknown) return;
-  record.serial = outcome.value_or(replication::serial{});
+  record.serial = outcome.value_or(lineage::serial{});
   record.is_confirmed = outcome.has_value();
   add(std::move(record));
 }
@@ -110,4 +110,4 @@ void audit_trail::flush() {
   records_.clear();
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -12,18 +12,18 @@
 #include "muster/grid/lineage/position.hpp"
 #include "muster/grid/registry/state/requester.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// One entry of the log of who changed what (docs/reference/formats.md). Not to be confused with a line of the
 /// diagnostic log, `event_log`.
 struct audit_record {
   requester caller{};
-  std::string_view action{};     ///< a literal, such as "add_object"
-  std::string subject{};         ///< what the action applies to, such as the object's identity
-  std::string detail{};          ///< such as the object's endpoints
-  replication::serial serial{};  ///< zero unless the request has changed the catalog
-  bool is_confirmed{true};       ///< false if it is unknown whether the request took effect
-  instant time{};                ///< set by `audit_trail`
+  std::string_view action{};  ///< a literal, such as "add_object"
+  std::string subject{};      ///< what the action applies to, such as the object's identity
+  std::string detail{};       ///< such as the object's endpoints
+  lineage::serial serial{};   ///< zero unless the request has changed the catalog
+  bool is_confirmed{true};    ///< false if it is unknown whether the request took effect
+  instant time{};             ///< set by `audit_trail`
 };
 
 [[nodiscard]] audit_record audit_record_of(requester caller, const catalog::change& change);
@@ -41,7 +41,7 @@ class audit_trail {
   void add(audit_record record);
   /// Adds the record if the request succeeded or its outcome is unknown. For a refused request it does nothing, so in
   /// that case any thread may call it.
-  void add(audit_record record, const result<replication::serial>& outcome);
+  void add(audit_record record, const result<lineage::serial>& outcome);
 
   /// Passes the buffered records to the sink if they are due.
   void tick(instant now);
@@ -55,4 +55,4 @@ class audit_trail {
   instant next_write_{};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

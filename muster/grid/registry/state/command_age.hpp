@@ -5,7 +5,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Fails if a command for a node or a server has waited too long for the replica's strand, for example during a hanging
 /// disk write. Its sender may have given up, and the command would undo what was done at another replica meanwhile.
@@ -17,4 +17,4 @@ namespace muster::registry {
               wait_max.count());
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,25 +9,34 @@
 
 #include <fmt/format.h>
 
-namespace muster::registry {
+#include "muster/grid/services/problems/redaction.hpp"
+
+namespace muster::grid::registry {
 
 std::vector<grid_problem> grid_problems_of(const published_state& state) {
   std::map<std::tuple<std::ptrdiff_t, std::string, std::string, std::string>, grid_problem> merged;
   const auto& own_name = state.own_report->published.name;
-  const auto add = [&](const problems::reported_problem& one, const std::string& replica) {
-    const auto rank = std::ranges::find(problems::kind_names, one.kind) - problems::kind_names.begin();
-    const auto [entry, is_new] =
-        merged.try_emplace({rank, one.kind, one.subject_type, one.subject}, grid_problem{one, {}, replica == own_name});
+  const auto add = [&](const services::problems::reported_problem& one, const std::string& secret_detail,
+                       const std::string& replica) {
+    const auto rank =
+        std::ranges::find(services::problems::kind_names, one.kind) - services::problems::kind_names.begin();
+    const auto [entry, is_new] = merged.try_emplace({rank, one.kind, one.subject_type, one.subject},
+                                                    grid_problem{one, secret_detail, {}, replica == own_name});
     auto& replicas = entry->second.replicas;
     replicas.insert(std::ranges::upper_bound(replicas, replica), replica);
   };
   for (const auto& one : state.problems) {
-    add({std::string{to_string(one.kind)}, std::string{one.subject_type}, one.subject, one.message, one.since_ms},
-        own_name);
+    add({std::string{to_string(one.kind)}, std::string{one.subject_type}, one.subject, one.summary, one.since_ms},
+        one.secret_detail, own_name);
   }
   for (const auto& replica : state.replicas->replicas) {
     if (replica.published.name == own_name || state.master_name.empty()) continue;
-    for (const auto& one : replica.problems) add(one, replica.published.name);
+    for (auto one : replica.problems) {
+      // A replica of another version may have sent more than the summary.
+      auto [summary, secret_detail] = services::problems::read_failure(one.message);
+      one.message = std::move(summary);
+      add(one, secret_detail, replica.published.name);
+    }
   }
   return merged | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
 }
@@ -60,4 +69,4 @@ std::vector<notice> notices_of(const published_state& state, bool is_failover_pa
   return out;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

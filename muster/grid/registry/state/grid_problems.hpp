@@ -5,10 +5,11 @@
 
 #include "muster/grid/registry/state/published_state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 struct grid_problem {
-  problems::reported_problem problem;
+  services::problems::reported_problem problem;  ///< its message is the summary, which every reader may see
+  std::string secret_detail;
   std::vector<std::string> replicas;  ///< those that have found it, sorted
   bool is_found_here{false};
 };
@@ -25,4 +26,4 @@ struct notice {
 
 [[nodiscard]] std::vector<notice> notices_of(const published_state& state, bool is_failover_paused);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

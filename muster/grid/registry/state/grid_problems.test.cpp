@@ -4,17 +4,19 @@
 
 #include "muster/grid/registry/replica/replica_directory.test.hpp"
 #include "muster/grid/services/problems/problem_selection.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
-using problems::kind;
-using problems::problem;
-using problems::problem_selection;
+using services::problems::kind;
+using services::problems::problem;
+using services::problems::problem_selection;
 
-void add(problems::problem_map& found, kind which, const std::string& subject, const std::string& message = "broken") {
+void add(services::problems::problem_map& found, kind which, const std::string& subject,
+         const std::string& message = "broken", const std::string& secret_detail = {}) {
   found.set(catalog::ref<problem>{
-      new problem{problem::key_of(which, "node", subject), {which, message}, "node", subject, 1}});
+      new problem{problem::key_of(which, "node", subject), {which, message, secret_detail}, "node", subject, 1}});
 }
 
 /// The slave "b" reports to the master "a".
@@ -30,18 +32,18 @@ struct a_slaves_problem : testing::Test {
     return grid_problems_of(master);
   }
 
-  problems::problem_map at_slave;
+  services::problems::problem_map at_slave;
   problem_selection selection;
   published_state master = state_of_master();
   instant now{};
 };
 
 TEST_F(a_slaves_problem, of_each_kind_is_listed_at_the_master_until_it_ends) {
-  for (std::size_t number = 0; number < problems::kind_names.size(); ++number) {
+  for (std::size_t number = 0; number < services::problems::kind_names.size(); ++number) {
     add(at_slave, static_cast<kind>(number), "n");
     const auto listed = seen_at_master_after(problem_selection::interval);
     ASSERT_EQ(listed.size(), 1U);
-    EXPECT_EQ(listed.front().problem.kind, problems::kind_names.at(number));
+    EXPECT_EQ(listed.front().problem.kind, services::problems::kind_names.at(number));
     EXPECT_EQ(listed.front().replicas, std::vector<std::string>{"b"});
     at_slave = {};
     EXPECT_TRUE(seen_at_master_after(duration{}).empty());
@@ -79,9 +81,18 @@ TEST_F(a_slaves_problem, is_not_crowded_out_by_its_consequences) {
 }
 
 TEST_F(a_slaves_problem, travels_without_a_programs_output) {
-  add(at_slave, kind::server_crashing, "web-1", problems::with_output("it crashes", "password=secret"));
-  EXPECT_EQ(seen_at_master_after(problem_selection::interval).at(0).problem.message, "it crashes");
+  add(at_slave, kind::server_crashing, "web-1", "it crashes", services::problems::output_detail("password=secret"));
+  const auto listed = seen_at_master_after(problem_selection::interval).at(0);
+  EXPECT_EQ(listed.problem.message, "it crashes");
+  EXPECT_EQ(listed.secret_detail, "");
+}
+
+TEST_F(a_slaves_problem, is_split_if_it_arrives_with_a_secret_detail) {
+  add(at_slave, kind::installation_failed, "web-1", "it cannot be installed: secret");
+  const auto listed = seen_at_master_after(problem_selection::interval).at(0);
+  EXPECT_EQ(listed.problem.message, "it cannot be installed");
+  EXPECT_EQ(listed.secret_detail, ": secret");
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

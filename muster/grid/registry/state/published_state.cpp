@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 std::set<std::string> replica_list::last_choices() const {
   std::multimap<std::ptrdiff_t, std::string> by_failures;
@@ -40,4 +40,4 @@ services::snapshot snapshot_of(const published_state& state) {
   return out;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -18,7 +18,7 @@
 #include "muster/grid/services/problems/problem.hpp"
 #include "muster/grid/services/snapshot.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Facts about the origin of a replica's database, such as a restore or a forced promotion.
 struct database_origin {
@@ -63,7 +63,7 @@ struct published_state {
   std::shared_ptr<const replica_report> own_report;  ///< never null
   std::shared_ptr<const replica_list> replicas;      ///< never null
   /// This replica and the other replicas that it remembers. Never null while `accepts_changes` is true.
-  std::shared_ptr<const std::vector<node_protocol::member>> members;
+  std::shared_ptr<const std::vector<node::protocol::member>> members;
   replication::role role{replication::role::slave};
   /// True once this replica has a copy of the data and has finished starting up. Until then it must not answer locate
   /// requests: its checks at start-up may still end the process, and `--initdb-from-replica` may still replace the
@@ -86,12 +86,12 @@ struct published_state {
   /// changes. Empty on a replica that has never known a master.
   std::string last_master_name;
   replication::phase phase{replication::phase::asking};
-  replication::term term;
-  replication::serial serial;
+  lineage::term term;
+  lineage::serial serial;
   database_origin origin;
   /// A message for the operator: what is wrong and what to do. Empty while all is well.
-  std::string trouble;
-  problems::problem_map problems;
+  std::string status_message;
+  services::problems::problem_map problems;
   services::view services;
   /// Whether the list of services is complete enough to answer lookups. It is false for the first seconds, while nodes
   /// are still connecting, because an incomplete answer would make a load balancer drop healthy servers.
@@ -125,7 +125,7 @@ struct published_state {
 
   /// Resolves a replica name from a client. The name `Master` is an alias of the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {
-    return name == config::master_replica_name && !master_name.empty() ? master_name : name;
+    return name == daemon::master_replica_name && !master_name.empty() ? master_name : name;
   }
 
   /// Returns the user who began or resumed the application's rollout, or nothing if the master is not running a rollout
@@ -146,4 +146,4 @@ using state_source = std::function<std::shared_ptr<const published_state>()>;
 /// The state as Consul's clients see it.
 [[nodiscard]] services::snapshot snapshot_of(const published_state& state);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

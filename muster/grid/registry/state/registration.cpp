@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 template <typename... Args>
@@ -62,7 +62,7 @@ registration_outcome may_register(const catalog::state& state, const adapter_reg
   return {};
 }
 
-registration_outcome may_register_deployed(const descriptor::adapter_entry& adapter,
+registration_outcome may_register_deployed(const catalog::descriptor::adapter_entry& adapter,
                                            const adapter_registration& registration) {
   if (registration.replica_group_id.empty() || registration.replica_group_id == adapter.replica_group) return {};
   // Ice 3.7 answers with AdapterNotFoundException here, not with InvalidReplicaGroupIdException.
@@ -98,4 +98,4 @@ registration_refusal to_refusal(const error& cause, const adapter_registration& 
   return {failure_of_code(), cause.message};
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

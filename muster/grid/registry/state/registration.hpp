@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The original sender of a registration, even if a slave has forwarded it.
 struct registrant {
@@ -70,10 +70,10 @@ using registration_done = std::function<void(registration_outcome)>;
 
 /// Checks the registration of an adapter that is part of a deployed application. The registration must name either no
 /// replica group, or the one in the adapter's descriptor.
-[[nodiscard]] registration_outcome may_register_deployed(const descriptor::adapter_entry& adapter,
+[[nodiscard]] registration_outcome may_register_deployed(const catalog::descriptor::adapter_entry& adapter,
                                                          const adapter_registration& registration);
 
 /// Translates an error of the catalog or of the replication core into the failure that the server receives.
 [[nodiscard]] registration_refusal to_refusal(const error& cause, const adapter_registration& registration);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,7 +6,7 @@
 #include "muster/base/record_codec.hpp"
 #include "muster/grid/node/protocol/peer_texts.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr std::uint8_t report_format = 1;
@@ -21,10 +21,10 @@ struct report_writer : record_writer<report_writer> {
 
   void put(const trust::revocations& revoked) { put(trust::encode_revocations(revoked)); }
   // The map of lost agents has the type of the revocations, but not their encoding.
-  void put(const agents::roster_summary& roster) {
-    put(roster.started_ms);
-    record_writer::put(roster.lost);
-    put(roster.forgotten);
+  void put(const services::agents::known_agents_summary& known_agents) {
+    put(known_agents.started_ms);
+    record_writer::put(known_agents.lost);
+    put(known_agents.forgotten);
   }
   void put(const std::vector<driven_rollout>& rollouts) {
     std::map<std::string, std::string> waits;
@@ -60,10 +60,10 @@ struct report_reader : record_reader<report_reader> {
   using record_reader::record_reader;
 
   void get(trust::revocations& revoked) { revoked = trust::decode_revocations(in_.blob()); }
-  void get(agents::roster_summary& roster) {
-    get(roster.started_ms);
-    record_reader::get(roster.lost);
-    get(roster.forgotten);
+  void get(services::agents::known_agents_summary& known_agents) {
+    get(known_agents.started_ms);
+    record_reader::get(known_agents.lost);
+    get(known_agents.forgotten);
   }
   void get(std::vector<driven_rollout>& rollouts) {
     std::map<std::string, std::string> waits;
@@ -93,8 +93,8 @@ struct report_reader : record_reader<report_reader> {
     // Only a report of the first release ends here. An empty version means that a replica has not announced its own
     // yet.
     report.condition.version = in_.at_end() ? "0.1.0" : in_.string();
-    report.condition.disk = node_protocol::parse_disk_warning(in_.string());
-    report.condition.certificate = node_protocol::parse_certificate_warning(in_.string());
+    report.condition.disk = node::protocol::parse_disk_warning(in_.string());
+    report.condition.certificate = node::protocol::parse_certificate_warning(in_.string());
     for (auto left = in_.u64(); left != 0 && !in_.failed(); --left) report.rollouts.push_back({.row_key = in_.u64()});
     get(report.pauses_removal);
     get(report.url);
@@ -132,4 +132,4 @@ catalog::encoded_proxy client_endpoints_in(byte_view report) {
   return decode_replica_report(report).value_or(replica_report{}).published.client;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -9,11 +9,11 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/locator/well_known.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
-#include "muster/grid/services/agents/roster.hpp"
+#include "muster/grid/services/agents/known_agents.hpp"
 #include "muster/grid/services/problems/problem.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// A rollout that a master is running. The encoding does not say which id belongs to which row key. So in another
 /// replica's report, an entry has either `row_key` and `user`, or `id` and `wait`.
@@ -34,7 +34,7 @@ struct report_tail {
 
   /// Maps each slave that a master remembers or rejects to the reason for the rejection, or to an empty string.
   std::map<std::string, std::string> slaves{};
-  agents::roster_summary roster{};
+  services::agents::known_agents_summary known_agents{};
   /// Maps each replica whose data or role conflicts with this replica's to a message for the operator.
   std::map<std::string, std::string> conflicts{};
 
@@ -46,7 +46,7 @@ struct report_tail {
   std::vector<std::string> full_slaves{};
   std::vector<driven_rollout> rollouts{};  ///< only their waits are encoded here, and the rest in the report's head
 
-  std::vector<problems::reported_problem> problems{};  ///< the problems that this replica has found itself
+  std::vector<services::problems::reported_problem> problems{};  ///< the problems that this replica has found itself
   /// Maps each active replica with a port that this one cannot connect to, to the addresses that it has tried.
   std::map<std::string, std::string> unreachable{};
 
@@ -59,7 +59,7 @@ struct report_tail {
   friend bool operator==(const report_tail&, const report_tail&) = default;
 };
 
-/// What a replica tells the others about itself. Its encoded form travels as `replication::replica_info::endpoints`,
+/// What a replica tells the others about itself. Its encoded form travels as `replication::replica_info::report`,
 /// which is opaque to the replication core. The members of this struct form the head, whose encoding is frozen.
 struct replica_report : report_tail {
   /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
@@ -67,7 +67,7 @@ struct replica_report : report_tail {
   locator::active_replica published{};
   std::string host{};  ///< the machine's name, for `IceGrid::RegistryInfo`
 
-  node_protocol::daemon_condition condition{};
+  node::protocol::daemon_condition condition{};
   bool pauses_removal{false};  ///< this replica has paused the automatic removal of failing instances
   std::string url{};           ///< the URL of the replica's HTTP server
 
@@ -84,4 +84,4 @@ struct replica_report : report_tail {
 /// The client endpoints in an encoded report. Null if there are none, or if the report cannot be read.
 [[nodiscard]] catalog::encoded_proxy client_endpoints_in(byte_view report);
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

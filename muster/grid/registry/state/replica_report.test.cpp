@@ -6,11 +6,11 @@
 
 #include "tests/support/golden.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
-using node_protocol::certificate_fault;
-using node_protocol::disk_fault;
+using node::protocol::certificate_fault;
+using node::protocol::disk_fault;
 
 /// A release's bytes decode to the sample. Today's bytes begin with them, so that release reads them too.
 void expect_golden_report(const std::string& name, const replica_report& sample) {
@@ -48,7 +48,7 @@ TEST(a_replicas_report, has_the_golden_bytes_with_each_appended_part) {
 
   sample.refuses_changes = false;
   sample.slaves = {{"s", "w"}};
-  sample.roster = {.started_ms = 300, .lost = {{"l", 5}}, .forgotten = {"f"}};
+  sample.known_agents = {.started_ms = 300, .lost = {{"l", 5}}, .forgotten = {"f"}};
   expect_golden_report("with_members", sample);
 
   sample.conflicts = {{"x", "y"}};
@@ -112,4 +112,4 @@ TEST(a_replicas_report, is_corrupt_without_its_endpoints) {
 }
 
 }  // namespace
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

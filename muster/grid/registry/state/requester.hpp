@@ -5,7 +5,7 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/registry/session/session_table.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The sender of a request. `id` is zero if it has no session, like an HTTP client or a server that registers an
 /// adapter.
@@ -22,4 +22,4 @@ struct requester {
   }
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

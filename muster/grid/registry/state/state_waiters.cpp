@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 void state_waiters::add(condition holds, instant deadline, done then) {
   waiters_.push_back({std::move(holds), deadline, std::move(then)});
@@ -25,4 +25,4 @@ instant state_waiters::next_deadline() const noexcept {
   return waiters_.empty() ? instant_never : std::ranges::min_element(waiters_, {}, &waiter::deadline)->deadline;
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

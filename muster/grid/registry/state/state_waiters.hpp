@@ -6,7 +6,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// Holds callbacks until a condition on the replica's state is met, or a deadline passes. Use it only on the strand.
 class state_waiters {
@@ -33,4 +33,4 @@ class state_waiters {
   bool is_closed_{false};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -6,18 +6,18 @@
 
 #include "muster/grid/deployment/server_changes.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
-machine_tracker::machine_tracker(kept_file file, ports dependencies)
+machine_tracker::machine_tracker(state_store file, ports dependencies)
     : ports_{std::move(dependencies)}, table_{file.content}, save_{std::move(file.save)} {}
 
-void machine_tracker::handle_node(const deployment::node_news& news) {
-  note_call(news.node, news.origin, &trust::machine_record::node_host, "node");
-  auto record = table_.get(news.node);
-  if (!news.runs_programs || record.runs_programs == *news.runs_programs) return;
-  record.runs_programs = *news.runs_programs;
-  if (record.runs_programs) report({{.address = news.origin.address}, "machine_runs_programs", news.node});
-  put(news.node, std::move(record));
+void machine_tracker::handle_node(const deployment::node_update& update) {
+  note_call(update.node, update.origin, &trust::machine_record::node_host, "node");
+  auto record = table_.get(update.node);
+  if (!update.runs_programs || record.runs_programs == *update.runs_programs) return;
+  record.runs_programs = *update.runs_programs;
+  if (record.runs_programs) report({{.address = update.origin.address}, "machine_runs_programs", update.node});
+  put(update.node, std::move(record));
 }
 
 void machine_tracker::handle_replica(const std::string& name, const trust::peer& origin) {
@@ -64,7 +64,7 @@ void machine_tracker::note_departed_programs(const catalog::state& stored) {
 void machine_tracker::note_forgotten(const replica_list& replicas) {
   const auto known = std::exchange(forgotten_, {});
   for (const auto& replica : replicas.replicas) {
-    forgotten_.insert(replica.roster.forgotten.begin(), replica.roster.forgotten.end());
+    forgotten_.insert(replica.known_agents.forgotten.begin(), replica.known_agents.forgotten.end());
   }
   for (const auto& name : forgotten_) {
     if (known.contains(name)) continue;
@@ -76,7 +76,7 @@ void machine_tracker::note_forgotten(const replica_list& replicas) {
 }
 
 // Records a forgotten replica's host, so that a search can tell when another machine has been given that address.
-void machine_tracker::note_forgotten_replicas(std::shared_ptr<const std::vector<node_protocol::member>> members) {
+void machine_tracker::note_forgotten_replicas(std::shared_ptr<const std::vector<node::protocol::member>> members) {
   const auto before = std::exchange(members_, std::move(members));
   if (!before) return;
   for (const auto& [address, client] : *before) {
@@ -114,4 +114,4 @@ void machine_tracker::report(audit_record record) {
   ports_.audit.add(std::move(record));
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

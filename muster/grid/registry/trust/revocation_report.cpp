@@ -2,11 +2,12 @@
 
 #include <set>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry, const published_state& state,
-                                         const std::vector<problems::replica_view>& replicas,
-                                         const agents::lost_agents& lost, const trust::machine_table& machines) {
+                                         const std::vector<services::problems::replica_view>& replicas,
+                                         const services::agents::lost_agents& lost,
+                                         const trust::machine_table& machines) {
   using enum pending_daemon::reason;
   std::vector<pending_daemon> out;
   for (const auto& replica : replicas) {
@@ -41,4 +42,4 @@ std::vector<trust::deployed_program> programs_known_to(const std::string& name, 
   return {found.begin(), found.end()};
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -10,7 +10,7 @@
 #include "muster/grid/trust/machine_table.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// A replica or a node that is not known to have stored a revocation.
 struct pending_daemon {
@@ -25,8 +25,8 @@ struct pending_daemon {
 /// itself are left out.
 [[nodiscard]] std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry,
                                                        const published_state& state,
-                                                       const std::vector<problems::replica_view>& replicas,
-                                                       const agents::lost_agents& lost,
+                                                       const std::vector<services::problems::replica_view>& replicas,
+                                                       const services::agents::lost_agents& lost,
                                                        const trust::machine_table& machines);
 
 /// Returns the programs whose descriptors the machine has received, as far as this replica knows, in sorted order. A
@@ -45,4 +45,4 @@ struct revocation_report {
   bool spares_last_certificate{false};  ///< the machine has presented a certificate that was issued after `until_ms`
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

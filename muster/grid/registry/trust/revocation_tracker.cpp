@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-namespace muster::registry {
+namespace muster::grid::registry {
 namespace {
 
 constexpr duration confirmation_wait_max = std::chrono::seconds{5};
@@ -65,17 +65,17 @@ result<void> revocation_tracker::revoke_here(const requester& caller, const std:
 }
 
 void revocation_tracker::handle_replica(const trust::peer& origin, const replication::self_description& sender) {
-  ports_.strand.post([this, origin, name = sender.name, endpoints = sender.endpoints] {
+  ports_.strand.post([this, origin, name = sender.name, encoded = sender.report] {
     if (trust::is_revoked(revoked_, origin.certificate)) return;
     machines_.handle_replica(name, origin);
-    if (const auto decoded = decode_replica_report(endpoints)) take(origin.certificate, decoded->revoked);
+    if (const auto decoded = decode_replica_report(encoded)) take(origin.certificate, decoded->revoked);
   });
 }
 
-void revocation_tracker::handle_node(const deployment::node_news& news) {
-  if (trust::is_revoked(revoked_, news.origin.certificate)) return;
-  machines_.handle_node(news);
-  take(news.origin.certificate, news.revoked);
+void revocation_tracker::handle_node(const deployment::node_update& update) {
+  if (trust::is_revoked(revoked_, update.origin.certificate)) return;
+  machines_.handle_node(update);
+  take(update.origin.certificate, update.revoked);
 }
 
 void revocation_tracker::take(const trust::credential& sender, const trust::revocations& offered) {
@@ -127,7 +127,7 @@ void revocation_tracker::answer_callers(instant now) {
   for (auto& caller : std::exchange(callers_, {})) {
     const auto state = ports_.current();
     const auto& entry = *revoked_.find(caller.name);
-    auto pending = find_pending(entry, *state, ports_.known_replicas(), ports_.roster.lost(), machines());
+    auto pending = find_pending(entry, *state, ports_.known_replicas(), ports_.known_agents.lost(), machines());
     const bool expects_more =
         std::ranges::count(pending, pending_daemon::reason::unconfirmed, &pending_daemon::cause) != 0;
     if (expects_more && now < caller.deadline) {
@@ -153,4 +153,4 @@ instant revocation_tracker::next_deadline() const noexcept {
   return std::min({machines_.next_deadline(), next_save_at_, callers_.empty() ? instant_never : callers_[0].deadline});
 }
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

@@ -13,12 +13,12 @@
 #include "muster/grid/registry/trust/machine_tracker.hpp"
 #include "muster/grid/registry/trust/revocation_report.hpp"
 
-namespace muster::registry {
+namespace muster::grid::registry {
 
 /// The state files and callbacks that a `revocation_tracker` needs from its process.
 struct trust_ports {
-  kept_file machines{};
-  kept_file revocations{};
+  state_store machines{};
+  state_store revocations{};
   trust::revocations of_own_node{};  ///< the revocations that the node in this process has stored
   /// Closes and refuses the connections that use revoked certificates. It is set only if the grid's certificates have
   /// roles.
@@ -38,9 +38,9 @@ class revocation_tracker {
     event_log& log;
     audit_trail& audit;
     state_source current;
-    std::function<std::vector<problems::replica_view>()> known_replicas;
+    std::function<std::vector<services::problems::replica_view>()> known_replicas;
     node_registry& nodes;
-    const agent_tracker& roster;
+    const agent_tracker& known_agents;
     std::function<std::int64_t()> wall_clock_ms;
   };
   using revocation_done = std::function<void(const result<revocation_report>&)>;
@@ -55,7 +55,7 @@ class revocation_tracker {
   /// Records another replica's machine, and merges its revocations. Call it when that replica has introduced itself on
   /// a connection with a verified certificate.
   void handle_replica(const trust::peer& origin, const replication::self_description& sender);
-  void handle_node(const deployment::node_news& news);
+  void handle_node(const deployment::node_update& update);
 
   /// Merges the other replicas' revocations, retries a failed save, and answers waiting callers. Call it in each turn,
   /// and at `next_deadline`.
@@ -96,4 +96,4 @@ class revocation_tracker {
   bool is_closed_{false};
 };
 
-}  // namespace muster::registry
+}  // namespace muster::grid::registry

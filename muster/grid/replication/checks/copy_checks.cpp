@@ -2,17 +2,18 @@
 
 #include <tuple>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 bool has_succeeded(const self_description& copy, const self_description& original) noexcept {
-  if (has_replicated_apart(copy.history, original.history)) return true;
+  if (lineage::has_replicated_apart(copy.history, original.history)) return true;
   const bool is_followed = copy.evidence.has_active_slaves || copy.phase == phase::active;
-  return is_followed && !original.evidence.has_active_slaves && terms_apart(original.history, copy.history).empty() &&
-         original.history.last == fork_point(copy.history, original.history);
+  return is_followed && !original.evidence.has_active_slaves &&
+         lineage::terms_apart(original.history, copy.history).empty() &&
+         original.history.last == lineage::fork_point(copy.history, original.history);
 }
 
 bool is_stray_copy(const self_description& other, const self_description& self) noexcept {
-  return compare(self.history, other.history).copy == copy_side::other && !has_succeeded(other, self);
+  return lineage::compare(self.history, other.history).copy == lineage::copy_side::other && !has_succeeded(other, self);
 }
 
 bool outranks_twin(const self_description& self, const self_description& twin) noexcept {
@@ -24,7 +25,8 @@ bool outranks_twin(const self_description& self, const self_description& twin) n
 
 bool restores_lost_master(const durable_meta& own, const history& source) noexcept {
   // The stored `acknowledged` lags behind the replies to callers, so `source` must have every change up to `last`.
-  return own.lost && own.last_role == role::master && compare(own.lost->history, source).relation == relation::same;
+  return own.lost && own.last_role == role::master &&
+         lineage::compare(own.lost->history, source).relation == lineage::relation::same;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

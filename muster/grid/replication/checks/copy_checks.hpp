@@ -2,11 +2,12 @@
 
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/replication/journal/durable_meta.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
 /// Pure functions that decide which database wins when a restored or cloned *copy* meets the *original*: the history
 /// that has continued without the copy. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Whether a restored or cloned copy of a database has replaced the original. That is the case if either of these
 /// holds:
@@ -27,4 +28,4 @@ namespace muster::replication {
 /// `source`. That replica must have every change that the master may have acknowledged.
 [[nodiscard]] bool restores_lost_master(const durable_meta& own, const history& source) noexcept;
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
@@ -57,10 +57,10 @@ TEST(a_restored_copy, steps_down_with_its_own_changes_and_the_master_reports_it_
   grid.meet();
   EXPECT_TRUE(grid.is("a", phase::serving) && grid.is("b", phase::active) && grid.is("spare", phase::stepped_down));
   EXPECT_TRUE(grid.at("spare").machine->published.contains("own"));
-  EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).contains("a"));
+  EXPECT_TRUE(grid.at("a").replica->health(grid.now()).open_conflicts.contains("a"));
   grid.crash("spare");
   grid.run(30s);
-  EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).empty());
+  EXPECT_TRUE(grid.at("a").replica->health(grid.now()).open_conflicts.empty());
 }
 
 /// The machine "spare" has a copy of the slave's disk, and reaches no other machine. It is configured as a first
@@ -236,7 +236,7 @@ TEST(a_master_from_a_snapshot, steps_down_for_a_slave_that_is_ahead) {
   grid_with_backup grid;
   grid.start_copy_on("a", /*is_restored=*/false);
   grid.meet();
-  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("rolled back to an older state"));
+  EXPECT_THAT(grid.at("a").replica->status().status_message, HasSubstr("rolled back to an older state"));
 }
 
 TEST(a_master_from_a_snapshot, does_not_mix_its_changes_with_those_of_a_slave) {
@@ -244,7 +244,7 @@ TEST(a_master_from_a_snapshot, does_not_mix_its_changes_with_those_of_a_slave) {
   grid.start_copy_on("a", /*is_restored=*/false);
   for (const auto* text : {"own=1", "own=2"}) grid.change("a", text);
   grid.meet();
-  EXPECT_THAT(grid.at("b").replica->trouble(), HasSubstr("different changes under the number 2"));
+  EXPECT_THAT(grid.at("b").replica->status().status_message, HasSubstr("different changes under the number 2"));
 }
 
 TEST(a_damaged_master, resumes_its_term_with_the_data_of_a_slave_that_has_all) {
@@ -263,8 +263,8 @@ TEST(a_damaged_master, waits_for_an_operator_if_the_slave_lacks_a_change_also_af
   grid.damage_master();
   grid.start(cluster::defaults("a", role::master));
   grid.meet();
-  EXPECT_FALSE(grid.at("a").replica->has_database());
-  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("muster replicas promote"));
+  EXPECT_FALSE(grid.at("a").replica->basic_status().has_database);
+  EXPECT_THAT(grid.at("a").replica->status().status_message, HasSubstr("muster replicas promote"));
   grid.promote("b", "b");
   grid.run(10s);
   EXPECT_TRUE(grid.is("a", phase::active));
@@ -276,7 +276,7 @@ TEST(a_damaged_master, says_why_it_does_not_follow_a_master_that_lacks_replicate
   grid.damage_master();
   grid.start_copy_on("spare", /*is_restored=*/true);
   grid.meet();
-  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("muster replicas rejoin"));
+  EXPECT_THAT(grid.at("a").replica->status().status_message, HasSubstr("muster replicas rejoin"));
   EXPECT_TRUE(grid.is("a", phase::refused));
 }
 
@@ -287,16 +287,17 @@ TEST(other_rows_at_the_same_serial, are_a_conflict_until_the_slave_has_a_new_cop
   auto options = cluster::defaults("b", role::slave);
   grid.start(options);
   grid.run(60s);
-  EXPECT_THAT(grid.at("a").replica->open_conflicts(grid.now()).at("b"), HasSubstr("rows differ"));
+  EXPECT_THAT(grid.at("a").replica->health(grid.now()).open_conflicts.at("b"), HasSubstr("rows differ"));
   options.initdb_from_replica = "a";
   grid.start(options);
   grid.run(3s);
-  EXPECT_TRUE(grid.at("a").replica->open_conflicts(grid.now()).empty());
+  EXPECT_TRUE(grid.at("a").replica->health(grid.now()).open_conflicts.empty());
 }
 
 TEST(a_slave_without_a_digest, is_not_reported_for_different_rows) {
   grid_with_backup grid;
-  grid.at("b").replica->set_digest(std::nullopt);
+  grid.at("b").disk.has_digest = false;
+  grid.start(cluster::defaults("b", role::slave));
   grid.run(60s);
   EXPECT_FALSE(grid.reported("a", event_kind::data_differs) || grid.reported("b", event_kind::data_differs));
 }
@@ -306,9 +307,9 @@ TEST(a_snapshot, is_not_installed_if_it_differs_from_the_senders_database) {
   grid.at("a").machine->published.at("one").value = "7";
   grid.start(cluster::defaults("c", role::slave));
   grid.run(10s);
-  EXPECT_FALSE(grid.at("c").replica->has_database());
+  EXPECT_FALSE(grid.at("c").replica->basic_status().has_database);
   EXPECT_THAT(grid.last_event_message("c", event_kind::apply_failed), HasSubstr("digest"));
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void emptiness_check::observe(const self_description& other, instant now) {
   if (other.history.has_database()) {
@@ -48,4 +48,4 @@ std::vector<std::string> emptiness_check::silent_locators(instant now) const {
   return out;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

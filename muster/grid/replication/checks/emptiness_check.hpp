@@ -8,7 +8,7 @@
 #include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/protocol/contacts.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Collects the evidence that all replicas are empty, which an empty replica needs before it creates a grid. Silence is
 /// no evidence, so the replica at each of `contact_table::locators` must have answered.
@@ -39,7 +39,7 @@ class emptiness_check {
   /// locators are configured, because each of them must answer again. Otherwise a replica with data that is merely down
   /// would be overlooked.
   [[nodiscard]] bool can_ask_again() const noexcept { return !contacts_.locators().empty(); }
-  [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
+  [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.search_timeout + options_.retry_delay_max); }
 
   const options& options_;
   const contact_table& contacts_;
@@ -49,4 +49,4 @@ class emptiness_check {
   instant candidate_until_{instant::min()};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -8,7 +8,7 @@
 
 #include "muster/grid/replication/checks/copy_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -50,7 +50,7 @@ std::string missing_changes_advice(const self_description& other) {
 
 /// Whether `other` runs on a copy of the database, and will step down or follow once `self` serves.
 bool gives_way(const self_description& other, const self_description& self, const durable_meta& meta) {
-  const auto found = compare(self.history, other.history);
+  const auto found = lineage::compare(self.history, other.history);
   if (is_stray_copy(other, self)) {
     // In a grid without slaves, assume that a serving copy of the database with newer changes is the real master, moved
     // to another machine. An assumption is needed because no second replica could confirm the move.
@@ -59,8 +59,8 @@ bool gives_way(const self_description& other, const self_description& self, cons
     return !has_moved;
   }
   const bool is_twin = other.role == role::master && found.has_same_terms();
-  const bool may_go_first =
-      found.relation == relation::behind || (meta.last_role == role::master && other.phase == phase::stepped_down);
+  const bool may_go_first = found.relation == lineage::relation::behind ||
+                            (meta.last_role == role::master && other.phase == phase::stepped_down);
   return is_twin && may_go_first && outranks_twin(self, other);
 }
 
@@ -85,7 +85,7 @@ conflict_message successor_message(const self_description& self, const self_desc
                       to_string(other.role), other.name, other.history.terms.current(), self.history.terms.current()),
           fmt::format("This replica accepts no changes. {}. A start with --force would give up all that the grid has "
                       "changed since change {}, and stop the programs deployed since",
-                      remedy, fork_point(self.history, other.history))};
+                      remedy, lineage::fork_point(self.history, other.history))};
 }
 
 /// The message for a slave and a master with unrelated databases. It never suggests replacing data with an empty
@@ -127,51 +127,51 @@ std::optional<conflict_message> reason_not_to_start(const self_description& self
   if (!other.history.has_database() || gives_way(other, self, meta)) return std::nullopt;
   if (is_serving_master(other) && is_stray_copy(self, other)) return copy_message(other);
 
-  const auto found = compare(self.history, other.history);
+  const auto found = lineage::compare(self.history, other.history);
   const term other_term = other.history.terms.current();
   switch (found.relation) {
-    case relation::other_database:
+    case lineage::relation::other_database:
       // A slave with another database will be refused later. It must not prevent this start.
       if (!is_live_master(other)) return std::nullopt;
       return conflict_message{
           fmt::format("'{}' is a master with the same locator, but of database {}; this replica has database {}",
                       other.name, other.history.database, self.history.database),
           "Correct Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force"};
-    case relation::successor: return successor_message(self, other);
-    case relation::rival:
+    case lineage::relation::successor: return successor_message(self, other);
+    case lineage::relation::rival:
       if (is_live_master(other)) return split_brain_message(self, other);
       break;
-    case relation::same:
-    case relation::behind:
-    case relation::ahead:
+    case lineage::relation::same:
+    case lineage::relation::behind:
+    case lineage::relation::ahead:
       if (is_live_master(other)) return running_master_message(other);
       break;
-    case relation::predecessor: break;
+    case lineage::relation::predecessor: break;
   }
-  const bool other_has_lower_term = found.relation == relation::predecessor;
-  // If `other` has a lower term, this replica or its master has replaced the master of that term. That takeover is
+  const bool other_has_lower_term = found.relation == lineage::relation::predecessor;
+  // If `other` has a lower term, this replica or its master has replaced the master of that term. That failover is
   // *final* (cannot be undone) in two cases:
   // - the new term has had a change or a slave, which clears `previous_terms`;
   // - the former master can become a slave automatically, and so may be doing that right now.
-  const bool may_be_followed = other.name != self.name && found.copy != copy_side::own;
-  const bool is_takeover_final = other_has_lower_term && (!meta.previous_terms || may_be_followed);
-  if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
+  const bool may_be_followed = other.name != self.name && found.copy != lineage::copy_side::own;
+  const bool is_failover_final = other_has_lower_term && (!meta.previous_terms || may_be_followed);
+  if (other_has_lower_term && !is_failover_final && is_serving_master(other)) return running_master_message(other);
   if (other_has_lower_term && meta.last_role == role::master && meta.abandoned &&
       other_term.number <= meta.abandoned->term && other.history.last <= meta.abandoned->last) {
     return std::nullopt;  // An earlier start with --force has given up the changes of `other`.
   }
   const serial fork = found.fork;
   // Decide which changes of `other` must not be lost. Normally these are all changes whose callers may have been told
-  // of success (`acknowledged`). After a takeover that cannot be undone, they are only the changes that reached a
+  // of success (`acknowledged`). After a failover that cannot be undone, they are only the changes that reached a
   // second replica (`replicated`).
-  const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
+  const serial must_keep_up_to = is_failover_final ? other.history.replicated : other.history.acknowledged;
   if (must_keep_up_to > fork) {
     return conflict_message{
         fmt::format("{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}",
                     to_string(other.role), other.name, must_keep_up_to, fork),
         missing_changes_advice(other)};
   }
-  if (!is_takeover_final && fork == self.history.last && other.history.last > fork) {
+  if (!is_failover_final && fork == self.history.last && other.history.last > fork) {
     return conflict_message{
         fmt::format(
             "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica has them only up to {}",
@@ -183,7 +183,8 @@ std::optional<conflict_message> reason_not_to_start(const self_description& self
 
 /// Whether `other` is a master that `self` has replaced. Such a master steps down as soon as it meets `self`.
 bool is_predecessor(const self_description& other, const self_description& self) {
-  return other.role == role::master && compare(self.history, other.history).relation == relation::predecessor;
+  return other.role == role::master &&
+         lineage::compare(self.history, other.history).relation == lineage::relation::predecessor;
 }
 
 }  // namespace
@@ -206,7 +207,7 @@ std::string duplicate_name_message(std::string_view name) {
 follow_verdict check_follow(const self_description& slave, const self_description& master) {
   follow_verdict out;
   if (!slave.history.has_database()) return out;
-  const auto found = compare(slave.history, master.history);
+  const auto found = lineage::compare(slave.history, master.history);
   if (!found.has_same_database()) {
     out.refused = refusal::other_database;
     out.message = other_database_message(slave, master);
@@ -217,7 +218,7 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   // A slave that runs on a restored or cloned database may follow the original database's master, even if the slave's
   // term is higher. This holds only until the copy has replaced the original.
   const bool returns = is_stray_copy(slave, master);
-  if (found.relation == relation::predecessor && !returns) {
+  if (found.relation == lineage::relation::predecessor && !returns) {
     out.refused = refusal::lower_term;
     out.message = fmt::format(
         "master '{0}' has term {1}, but slave '{2}' knows term {3}: another master has taken over. Restart '{0}' as a "
@@ -225,7 +226,7 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
         master.name, master_term, slave.name, slave_term, rejoin_command(slave.name));
     return out;
   }
-  if (found.relation == relation::rival && !returns) {
+  if (found.relation == lineage::relation::rival && !returns) {
     out.refused = refusal::split_brain;
     out.message = fmt::format(
         "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
@@ -240,7 +241,7 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   // The slave may drop changes that no other replica ever had: the operator accepted their loss by promoting another
   // replica. But it must not drop changes that were replicated. If no operator has chosen the master's history, the
   // slave must drop no change at all, because it cannot know which of its latest changes were acknowledged.
-  const bool is_unchosen = found.copy == copy_side::other || found.has_same_terms();
+  const bool is_unchosen = found.copy == lineage::copy_side::other || found.has_same_terms();
   const serial kept = is_unchosen ? slave.history.last : slave.history.replicated;
   if (kept > out.fork) {
     out.refused = refusal::lost_acknowledged;
@@ -271,7 +272,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
   // but refuses to start if it is with one of the successor's slaves.
   std::stable_partition(masters_first.begin(), masters_first.end(), [&](const self_description* other) {
     return is_serving_master(*other) ||
-           (is_starting_master(*other) && compare(self.history, other->history).is_successor());
+           (is_starting_master(*other) && lineage::compare(self.history, other->history).is_successor());
   });
   const auto refuse = [&out](const conflict_message& reason, const self_description& other) {
     out.refused = reason.text();
@@ -318,31 +319,31 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
 
 std::optional<std::string> reason_to_step_down(const self_description& self, const self_description& other) {
   if (other.incarnation == self.incarnation) return std::nullopt;
-  const auto found = compare(self.history, other.history);
+  const auto found = lineage::compare(self.history, other.history);
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
   // A master on a restored or cloned database steps down for the master of the original, unless the copy has already
   // replaced the original.
   if (is_serving_master(other) && is_stray_copy(self, other)) return copy_message(other).text();
-  if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
+  if (found.copy == lineage::copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;
   }
   const term other_term = other.history.terms.current();
   const bool is_started_master =
       other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
   switch (found.relation) {
-    case relation::other_database:
-    case relation::predecessor: return std::nullopt;
-    case relation::successor: return successor_message(self, other).text();
-    case relation::rival:
+    case lineage::relation::other_database:
+    case lineage::relation::predecessor: return std::nullopt;
+    case lineage::relation::successor: return successor_message(self, other).text();
+    case lineage::relation::rival:
       return is_started_master ? std::optional{split_brain_message(self, other).text()} : std::nullopt;
-    case relation::ahead:
+    case lineage::relation::ahead:
       if (other.role != role::slave) break;
       return fmt::format(
           "slave '{0}' has changes up to {1}, but this master only up to {2}: the master's disk was rolled back to an "
           "older state. Promote '{0}', or restart this replica with --force, which discards the missing changes",
           other.name, other.history.last, self.history.last);
-    case relation::same:
-    case relation::behind: break;
+    case lineage::relation::same:
+    case lineage::relation::behind: break;
   }
   if (!is_started_master || outranks_twin(self, other)) return std::nullopt;
   return fmt::format(
@@ -354,7 +355,7 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
 
 bool may_become_slave(const self_description& self, const self_description& other, role configured) {
   if (other.name == self.name) return false;
-  const bool is_successor = compare(self.history, other.history).is_successor();
+  const bool is_successor = lineage::compare(self.history, other.history).is_successor();
   if (configured == role::master) return is_successor && is_serving_master(other);
   return is_successor || (is_serving_master(other) && !check_follow(self, other).refused);
 }
@@ -365,13 +366,13 @@ bool is_role_vacant(const self_description& self, const durable_meta& meta, cons
     return known.name == self.name || std::ranges::count(others, known.name, &self_description::name) != 0;
   };
   const auto loses_nothing = [&](const self_description& other) {
-    const auto found = compare(self.history, other.history);
+    const auto found = lineage::compare(self.history, other.history);
     const bool has_no_master = other.phase == phase::searching || other.phase == phase::refused;
-    return has_no_master && other.name != self.name && found.has_same_database() && found.copy == copy_side::neither &&
-           other.history.last == found.fork && !found.overrules;
+    return has_no_master && other.name != self.name && found.has_same_database() &&
+           found.copy == lineage::copy_side::neither && other.history.last == found.fork && !found.overrules;
   };
   return self.name == options.master_name && !options.keeps_role && meta.last_role == role::master && !others.empty() &&
          std::ranges::all_of(meta.known_replicas, has_answered) && std::ranges::all_of(others, loses_nothing);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "muster/base/shell_word.hpp"
-#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
 /// Pure functions that compare replicas and decide whether a slave may follow a master, and whether a master may start
 /// or must step down. Master and slave call the same functions, so both report a refusal with the same message.
-namespace muster::replication {
+namespace muster::grid::replication {
 
 [[nodiscard]] inline bool is_serving_master(const self_description& replica) noexcept {
   return replica.role == role::master && replica.phase == phase::serving;
@@ -103,13 +103,13 @@ struct start_verdict {
 /// overrides these refusals, but it overrides the first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
-/// takeover must also be *final*: the current term of `self` must have had a change or a slave, or that master must
-/// have another name. Until then the takeover can be undone.
+/// failover must also be *final*: the current term of `self` must have had a change or a slave, or that master must
+/// have another name. Until then the failover can be undone.
 ///
 /// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its
 /// term:
 /// - changes that `self` gave up with --force;
-/// - changes that the master of a lower term committed but did not replicate to a slave, if the takeover is final.
+/// - changes that the master of a lower term committed but did not replicate to a slave, if the failover is final.
 [[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& meta,
                                         const std::vector<self_description>& others, const options& options);
 
@@ -137,4 +137,4 @@ struct start_verdict {
   return "`muster replicas rejoin " + shell_word(replica) + '`';
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

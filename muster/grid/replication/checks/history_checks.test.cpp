@@ -6,7 +6,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 self_description a_master() {
@@ -58,4 +58,4 @@ TEST(history_checks, for_a_forced_start_beside_a_master_of_the_same_name_allows_
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -5,7 +5,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/config/ip_network.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 bool is_same_host(const std::string& left, const std::string& right) {
@@ -39,4 +39,4 @@ reach count_servers_at(const probed_address& address, const server_survey& surve
   return address.answered_by ? reach::forwarded : reach::not_reached;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

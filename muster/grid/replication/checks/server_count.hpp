@@ -8,7 +8,7 @@
 
 #include "muster/grid/replication/protocol/contacts.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The addresses that one server claims. Hosts are numeric addresses or names.
 struct server_claims {
@@ -38,4 +38,4 @@ struct probed_address {
 /// docs/internals/adr/0062-a-bootstrap-counts-servers.md.
 [[nodiscard]] reach count_servers_at(const probed_address& address, const server_survey& survey);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

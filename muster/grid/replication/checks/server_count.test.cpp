@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 constexpr int usual_port = 4061;
@@ -127,4 +127,4 @@ RC_GTEST_PROP(counting_servers, allows_the_first_grid_if_each_address_leads_to_t
 }
 
 }  // namespace
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

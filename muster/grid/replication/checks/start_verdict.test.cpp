@@ -3,7 +3,7 @@
 #include "muster/grid/replication/checks/history_checks.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 TEST(a_refused_start, does_not_cut_its_cause_at_a_full_stop_in_a_replicas_name) {
@@ -26,4 +26,4 @@ TEST(a_refused_start, does_not_cut_its_cause_at_a_full_stop_in_a_replicas_name) 
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 struct condition_writer {
@@ -46,8 +46,8 @@ struct condition_writer {
         unconfirmed.arbiter ? (*this)(*unconfirmed.arbiter) : "the arbiter has not answered");
   }
   std::string operator()(const conditions::awaits_bootstrap& wait) const {
-    if (!wait.obstacle.empty()) {
-      return fmt::format("server agent '{}' is empty, and cannot tell whether a grid exists: {}", name, wait.obstacle);
+    if (!wait.blocker.empty()) {
+      return fmt::format("server agent '{}' is empty, and cannot tell whether a grid exists: {}", name, wait.blocker);
     }
     return fmt::format(
         "server agent '{}' is empty, and has found no server agent with data; to create a new grid, run `muster "
@@ -69,4 +69,4 @@ std::string to_text(const condition& value, const std::string& replica_name) {
   return std::visit(condition_writer{replica_name}, value);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

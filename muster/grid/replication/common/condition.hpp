@@ -5,9 +5,9 @@
 #include <variant>
 
 #include "muster/base/instant.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The conditions that a replica reports to operators. Code decides by these types, never by their text.
 namespace conditions {
@@ -58,7 +58,7 @@ struct higher_term_seen {
   std::string evidence;
 };
 struct awaits_bootstrap {
-  std::string obstacle{};  ///< why `muster bootstrap` would fail, and the remedy; may be empty
+  std::string blocker{};  ///< why `muster bootstrap` would fail, and the remedy; may be empty
 };
 
 }  // namespace conditions
@@ -72,4 +72,4 @@ using condition =
 /// Describes a condition in one sentence, for the log, for `/health` and for errors returned to callers.
 [[nodiscard]] std::string to_text(const condition& value, const std::string& replica_name);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

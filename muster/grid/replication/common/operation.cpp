@@ -4,7 +4,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void operation_slot::begin(operation next, on_done done) {
   MUSTER_INVARIANT(is_free(), "a replica runs one operation at a time");
@@ -48,4 +48,4 @@ error operation_slot::interruption() const {
                                              name_)};
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

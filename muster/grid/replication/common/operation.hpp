@@ -7,9 +7,9 @@
 #include <string>
 #include <variant>
 
-#include "muster/grid/replication/checks/takeover_checks.hpp"
+#include "muster/grid/replication/checks/failover_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A replica's description of itself, and the connection on which it arrived.
 struct described_peer {
@@ -89,4 +89,4 @@ class operation_slot {
   std::optional<entry> running_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

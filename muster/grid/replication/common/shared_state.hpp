@@ -25,7 +25,7 @@
 #include "muster/grid/replication/ready.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The purpose of the commit in progress; the store takes only one at a time. A `flush` stores only metadata, and no
 /// state waits for its outcome.
@@ -48,7 +48,7 @@ class state_view {
 /// is destroyed with the state that owns it.
 struct process_memory {
   // These two counters never reset, so that a late answer is never mistaken for a current one.
-  std::uint64_t last_discovery_round{0};
+  std::uint64_t last_search_round{0};
   std::uint64_t last_open_attempt{0};
   std::optional<std::string> last_master;  ///< the last master that this process has followed
   instant last_contact{instant::min()};    ///< when a master last counted this replica as active
@@ -80,7 +80,7 @@ struct shared_state {
   shared_state(const shared_state&) = delete;
   shared_state& operator=(const shared_state&) = delete;
 
-  const replication::options options;  ///< its `role` and `endpoints` are the initial values
+  const replication::options options;  ///< its `role` and `report` are the initial values
   state_machine& machine;
   prng& random;
   const uuid incarnation;  ///< a random id of this process
@@ -90,7 +90,7 @@ struct shared_state {
   process_memory memory;
 
   // This replica's address and storage:
-  bytes endpoints{options.endpoints};
+  bytes own_report{options.report};
   /// This disk's id, if there is an arbiter. It is stored in `durable_meta::disk` before this replica acknowledges
   /// anything.
   uuid disk;
@@ -128,7 +128,7 @@ struct shared_state {
             .role = role(),
             .phase = phase(),
             .history = history(),
-            .endpoints = endpoints,
+            .report = own_report,
             .disk = disk,
             .evidence = {.has_active_slaves = is_master_now() && replica_set.replicas.size() > 1,
                          .digest = digest,
@@ -144,14 +144,14 @@ struct shared_state {
 
   /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".
   [[nodiscard]] std::string location_suffix(const self_description& other) const {
-    const std::string location = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
+    const std::string location = options.format_endpoints ? options.format_endpoints(other.report) : std::string{};
     return location.empty() ? location : fmt::format(" ('{}' is at {})", other.name, location);
   }
 
-  /// Fails if the endpoints that another replica has just sent show a release before `oldest_peer`. Never check stored
-  /// endpoints, because the replica may have been upgraded since.
-  [[nodiscard]] result<void> check_release(std::string_view name, byte_view its_endpoints) const {
-    return options.read_version ? check_peer_release(name, options.read_version(its_endpoints)) : result<void>{};
+  /// Fails if the report that another replica has just sent shows a release before `oldest_peer`. Never check a
+  /// stored report, because the replica may have been upgraded since.
+  [[nodiscard]] result<void> check_release(std::string_view name, byte_view its_report) const {
+    return options.read_version ? check_peer_release(name, options.read_version(its_report)) : result<void>{};
   }
 
   void send(peer_id to, message content, std::uint8_t version = handshake_version) {
@@ -211,4 +211,4 @@ struct shared_state {
   write_purpose pending_write_{write_purpose::none};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

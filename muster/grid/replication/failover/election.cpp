@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 election::election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end,
                    instant now)
@@ -16,7 +16,7 @@ election::election(shared_state& shared, record_watch& arbiter, follower& own_fo
       bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {
   // Do not connect to a master until the arbiter's record is read, because the record reveals a rolled-back disk. The
   // delay is short, because the master may need this slave while the arbiter is down.
-  if (arbiter_.last_call() == 0) follower_.hold_search_until(now + shared_.options.discovery_timeout);
+  if (arbiter_.last_call() == 0) follower_.hold_search_until(now + shared_.options.search_timeout);
 }
 
 void election::begin_promotion() {
@@ -37,8 +37,10 @@ void election::advance(instant now) {
     next.mode = renewal_mode::challenged;
     challenge_call_ = own_call_ = arbiter_.call_verbatim(next, now);
   }
-  if (arbiter_.is_calling() || (now < arbiter_.call_due() && follower_.search_end() == search_end_before_call_)) return;
-  search_end_before_call_ = follower_.search_end();
+  if (arbiter_.is_calling() ||
+      (now < arbiter_.call_due() && follower_.finder().search_end() == search_end_before_call_))
+    return;
+  search_end_before_call_ = follower_.finder().search_end();
   furthest_before_call_ = arbiter_.furthest_history();
   term_before_call_ = shared_.history().terms.current();
   own_call_ = arbiter_.call(std::nullopt, now);
@@ -47,7 +49,7 @@ void election::advance(instant now) {
 // An idle record does not show whether its holder is alive and can write. A slave that needs to know challenges it.
 instant election::challenge_due() const {
   const auto& record = arbiter_.record();
-  if (arbiter_.last_success() != record_watch::news::read || !record || record->mode != renewal_mode::idle ||
+  if (arbiter_.last_success() != record_watch::answer_kind::read || !record || record->mode != renewal_mode::idle ||
       (shared_.history().has_database() && record->database != shared_.history().database)) {
     return instant_never;
   }
@@ -57,22 +59,22 @@ instant election::challenge_due() const {
   return std::max(challenge_not_before_, shared_.memory.last_sound_contact + 2 * shared_.options.heartbeat_interval);
 }
 
-std::optional<won_claim> election::handle_answer(record_watch::news news, instant now) {
-  using enum record_watch::news;
+std::optional<won_claim> election::handle_answer(record_watch::answer_kind kind, instant now) {
+  using enum record_watch::answer_kind;
   if (own_call_ != arbiter_.last_call()) return std::nullopt;
   follower_.hold_search_until(instant::min());
   if (auto sent = std::exchange(claim_, std::nullopt)) {
-    if (news == written) return won_claim{*std::move(sent), own_call_, arbiter_.called_at()};
+    if (kind == written) return won_claim{*std::move(sent), own_call_, arbiter_.called_at()};
     follower_.start(now);
   }
-  if (news == written && own_call_ == challenge_call_) {
+  if (kind == written && own_call_ == challenge_call_) {
     // With this pause, a slave that stays partitioned causes no more writes than periodic renewals would.
-    challenge_not_before_ = now + shared_.options.takeover_timeout * 2 / 5;
+    challenge_not_before_ = now + shared_.options.failover_timeout * 2 / 5;
     arbiter_.call_soon();
   }
-  if (news == conflict || news == failed) probe_.reset();
-  if (news == failed) fail_promotion(arbiter_.last_failure());
-  if (news == read) {
+  if (kind == conflict || kind == failed) probe_.reset();
+  if (kind == failed) fail_promotion(arbiter_.last_failure());
+  if (kind == read) {
     partition_.handle_read(arbiter_.record(), arbiter_.called_at(), shared_.memory.last_contact, now);
     detect_disk_rollback();
     consider_claim(now);
@@ -91,9 +93,9 @@ void election::detect_disk_rollback() {
 }
 
 bool election::has_stranded_quorum(instant now) const {
-  const auto& others = follower_.replicas_without_master();
+  const auto& others = follower_.finder().replicas_without_master();
   const auto needed = shared_.options.active_slaves_min;
-  return others && needed != 0 && now - last_followed_at_ >= shared_.options.takeover_timeout &&
+  return others && needed != 0 && now - last_followed_at_ >= shared_.options.failover_timeout &&
          std::cmp_greater_equal(std::ranges::count(*others, phase::searching, &self_description::phase), needed);
 }
 
@@ -107,7 +109,7 @@ bool election::yields_to_other_slave(instant now) {
   }
   could_claim_since_ = could_claim_since_.value_or(now);
   // The other slave may have to wait until the record expires, and then test the arbiter.
-  return now < *could_claim_since_ + 2 * shared_.options.takeover_timeout;
+  return now < *could_claim_since_ + 2 * shared_.options.failover_timeout;
 }
 
 void election::consider_claim(instant now) {
@@ -121,23 +123,23 @@ void election::consider_claim(instant now) {
   }
   if (!search_end_before_call_ || follower_.is_writing() || (is_automatic && now < backoff_end_)) return;
   if (shared_.history().terms.current() != term_before_call_) return;
-  const duration timeout = shared_.options.takeover_timeout;
+  const duration timeout = shared_.options.failover_timeout;
   const bool is_probe_unanswered = probe_ && arbiter_.record() == probe_ && arbiter_.is_unchanged_for(timeout * 2 / 5);
   const bool has_searched_enough = *search_end_before_call_ >= bootstrap_not_before_;
   const auto awaited = shared_.emptiness.silent_locators(now);
   // The next search may have begun already, so consider the one before it too.
-  const bool awaits_lookup = shared_.contacts.awaits_lookup(shared_.memory.last_discovery_round - 1);
+  const bool awaits_lookup = shared_.contacts.awaits_lookup(shared_.memory.last_search_round - 1);
   if (awaits_lookup && !is_automatic && !follower_.master_peer()) {
     shared_.operation.set_deadline(now + shared_.options.handover_timeout, record_watch::timeout());
   }
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = arbiter_.record(),
-                              .others = follower_.replicas_without_master(),
+                              .others = follower_.finder().replicas_without_master(),
                               .furthest = furthest_before_call_,
                               .reason = is_automatic ? election_reason::none : promotion->reason,
                               .is_expired = is_probe_unanswered || arbiter_.is_expired(),
-                              .has_seen_master_exit = follower_.has_seen_master_exit(),
+                              .has_seen_master_exit = follower_.finder().has_seen_master_exit(),
                               .may_bootstrap = has_searched_enough && !shared_.emptiness.replica_with_data(now),
                               .has_stranded_quorum = has_stranded_quorum(now),
                               .awaited_locators = awaited,
@@ -147,7 +149,7 @@ void election::consider_claim(instant now) {
                               .active_slaves_min = shared_.options.active_slaves_min,
                               .awaits_lookup = awaits_lookup},
                              shared_.random);
-  if (is_automatic) arbiter_.set_obstacle(verdict ? std::nullopt : std::optional{verdict.error()});
+  if (is_automatic) arbiter_.set_blocker(verdict ? std::nullopt : std::optional{verdict.error()});
   if (!verdict || !*verdict) could_claim_since_.reset();
   if (!verdict) {
     return fail_promotion(
@@ -175,4 +177,4 @@ void election::consider_claim(instant now) {
   own_call_ = arbiter_.call(claim_->record, now);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

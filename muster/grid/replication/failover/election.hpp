@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 
-#include "muster/grid/replication/checks/takeover_checks.hpp"
+#include "muster/grid/replication/checks/failover_checks.hpp"
 #include "muster/grid/replication/failover/partition_detector.hpp"
 #include "muster/grid/replication/failover/record_watch.hpp"
 #include "muster/grid/replication/slave/follower.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A slave's claim to the master role that the arbiter has accepted.
 struct won_claim {
@@ -31,7 +31,7 @@ class election {
   void advance(instant now);
   /// Handles the arbiter's answer. Returns this replica's claim to the master role if the arbiter has accepted it. The
   /// replica has then stopped following, and must begin the term named in the claim.
-  [[nodiscard]] std::optional<won_claim> handle_answer(record_watch::news news, instant now);
+  [[nodiscard]] std::optional<won_claim> handle_answer(record_watch::answer_kind kind, instant now);
 
   [[nodiscard]] instant next_deadline() const { return std::min(arbiter_.call_due(), challenge_due()); }
   [[nodiscard]] bool is_claiming() const noexcept { return claim_.has_value(); }
@@ -70,4 +70,4 @@ class election {
   term term_before_call_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

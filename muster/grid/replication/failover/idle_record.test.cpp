@@ -9,7 +9,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
@@ -91,8 +91,11 @@ TEST_F(an_idle_grid, answers_an_old_release_that_writes_the_record_back) {
 
 TEST_F(an_idle_grid, replaces_a_hanging_master_within_the_timeout) {
   pause("a");
-  EXPECT_FALSE(
-      run_until([this] { return at("b").replica->is_partitioned() || at("c").replica->is_partitioned(); }, 4s));
+  EXPECT_FALSE(run_until(
+      [this] {
+        return at("b").replica->basic_status().is_partitioned || at("c").replica->basic_status().is_partitioned;
+      },
+      4s));
   EXPECT_EQ(record().holder.name, "a");
   EXPECT_TRUE(fails_over_within(1100ms));
 }
@@ -105,9 +108,10 @@ TEST_F(an_idle_grid, replaces_a_master_that_only_loses_the_arbiter) {
 
 TEST_F(an_idle_grid, keeps_a_master_that_answers_the_challenges_of_a_partitioned_slave) {
   cut("a", "b");
-  EXPECT_TRUE(run_until([this] { return at("b").replica->is_partitioned(); }, 3500ms));
+  EXPECT_TRUE(run_until([this] { return at("b").replica->basic_status().is_partitioned; }, 3500ms));
   const int before = revisions;
-  EXPECT_FALSE(run_until([this] { return !at("b").replica->is_partitioned() || !is("a", phase::serving); }, 1min));
+  EXPECT_FALSE(
+      run_until([this] { return !at("b").replica->basic_status().is_partitioned || !is("a", phase::serving); }, 1min));
   EXPECT_LE(revisions - before, 62);
   heal_all();
   run(10s);
@@ -117,10 +121,10 @@ TEST_F(an_idle_grid, keeps_a_master_that_answers_the_challenges_of_a_partitioned
 TEST_F(an_idle_grid, reports_an_arbiter_that_rejects_writes_only_while_it_does) {
   is_full = true;
   EXPECT_FALSE(fails_over_within(1min));
-  for (auto& [name, one] : nodes()) EXPECT_THAT(one.replica->trouble(), HasSubstr("no space")) << name;
+  for (auto& [name, one] : nodes()) EXPECT_THAT(one.replica->status().status_message, HasSubstr("no space")) << name;
   is_full = false;
   EXPECT_FALSE(fails_over_within(20s));
-  for (auto& [name, one] : nodes()) EXPECT_EQ(one.replica->trouble(), "") << name;
+  for (auto& [name, one] : nodes()) EXPECT_EQ(one.replica->status().status_message, "") << name;
   EXPECT_EQ(revisions_within(1min), 0);
 }
 
@@ -154,4 +158,4 @@ TEST_F(an_idle_grid, does_not_let_a_write_that_has_timed_out_list_a_slave_that_h
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

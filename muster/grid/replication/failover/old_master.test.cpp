@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
@@ -21,7 +21,7 @@ class an_old_master : public ::testing::Test, public cluster {
   void boot(const std::string& machine, const std::string& name) {
     auto settings = defaults(name, name == "Master" ? role::master : role::slave);
     settings.master_name = "Master";
-    settings.endpoints = text(machine);
+    settings.report = text(machine);
     settings.log_bytes_max = settings.log_bytes_hard_max = 1000;
     start_on(machine, settings);
   }
@@ -49,7 +49,7 @@ class an_old_master : public ::testing::Test, public cluster {
     run(20s);
   }
   replica& old() { return *at("a").replica; }
-  std::string problem_at_b() { return at("b").replica->open_conflicts(now())["Master"]; }
+  std::string problem_at_b() { return at("b").replica->health(now()).open_conflicts["Master"]; }
 };
 
 TEST_F(an_old_master, that_was_partitioned_saves_its_changes_and_follows_without_a_restart) {
@@ -61,8 +61,8 @@ TEST_F(an_old_master, that_was_partitioned_saves_its_changes_and_follows_without
   EXPECT_TRUE(is("a", phase::active));
   EXPECT_EQ(at("a").machine->published, at("b").machine->published);
   EXPECT_TRUE(at("a").tails.at(0).needs_decision);
-  EXPECT_FALSE(old().is_stale());
-  EXPECT_EQ(old().trouble() + problem_at_b(), "");
+  EXPECT_FALSE(old().basic_status().is_stale);
+  EXPECT_EQ(old().status().status_message + problem_at_b(), "");
 }
 
 TEST_F(an_old_master, follows_in_each_order_of_boots) {
@@ -124,12 +124,13 @@ TEST_F(an_old_master, with_its_successors_name_sends_clients_on_while_that_runs_
   restart_b_as_master();
   meet();
   EXPECT_TRUE(is("a", phase::stepped_down));
-  EXPECT_EQ(old().better_replica().value().endpoints, text("b"));
+  ASSERT_TRUE(old().basic_status().better_replica);
+  EXPECT_EQ(old().basic_status().better_replica->report, text("b"));
   EXPECT_THAT(problem_at_b(), ::testing::HasSubstr("ReplicaName"));
   crash("b");
   crash("c");
   meet();
-  EXPECT_TRUE(old().is_stale() && !old().better_replica());
+  EXPECT_TRUE(old().basic_status().is_stale && !old().basic_status().better_replica);
 }
 
 TEST_F(an_old_master, sends_no_clients_to_a_rival_that_will_step_down_too) {
@@ -144,7 +145,7 @@ TEST_F(an_old_master, sends_no_clients_to_a_rival_that_will_step_down_too) {
   announcement.from.history = at("c").replica->history();
   at("b").replica->handle_message(peer_id{99}, announcement, now());
   EXPECT_TRUE(is("b", phase::stepped_down));
-  EXPECT_FALSE(at("b").replica->better_replica());
+  EXPECT_FALSE(at("b").replica->basic_status().better_replica);
 }
 
 TEST_F(an_old_master, that_cannot_save_all_its_changes_keeps_them_and_is_its_successors_problem) {
@@ -153,15 +154,16 @@ TEST_F(an_old_master, that_cannot_save_all_its_changes_keeps_them_and_is_its_suc
   promote_b();
   meet();
   EXPECT_TRUE(at("a").machine->published.contains("w"));
-  EXPECT_EQ(old().better_replica().value().name, "b");
+  ASSERT_TRUE(old().basic_status().better_replica);
+  EXPECT_EQ(old().basic_status().better_replica->name, "b");
   EXPECT_THAT(problem_at_b(), ::testing::HasSubstr("cannot save"));
 }
 
 TEST_F(an_old_master, is_not_deposed_by_the_word_of_a_node) {
   old().handle_later_term("a node knows term 2", now());
   change("a", "two=2");
-  EXPECT_TRUE(old().is_stale());
-  EXPECT_EQ(old().trouble(), "a node knows term 2");
+  EXPECT_TRUE(old().basic_status().is_stale);
+  EXPECT_EQ(old().status().status_message, "a node knows term 2");
 }
 
 TEST_F(an_old_master, serves_again_when_the_original_files_are_back_and_nothing_has_changed) {
@@ -181,12 +183,13 @@ TEST_F(an_old_master, is_told_first_how_to_keep_the_changes_of_a_successor_that_
   boot("a", "Master");
   meet();
   EXPECT_TRUE(is("a", phase::start_refused));
-  EXPECT_THAT(old().trouble(), ::testing::ContainsRegex("--initdb-from-replica [bc].*--force would give up"));
+  EXPECT_THAT(old().status().status_message,
+              ::testing::ContainsRegex("--initdb-from-replica [bc].*--force would give up"));
 }
 
 TEST_F(an_old_master, does_not_store_a_replica_that_it_has_forgotten_during_its_start) {
   crash("c");
-  const auto known = old().known_replicas();
+  const auto known = old().meta().known_replicas;
   const auto gone = std::ranges::find(known, "c", &replica_info::name);
   ASSERT_NE(gone, known.end());
   boot("a", "Master");
@@ -200,13 +203,13 @@ TEST_F(an_old_master, does_not_store_a_replica_that_it_has_forgotten_during_its_
 TEST_F(an_old_master, still_remembers_a_replica_whose_address_another_grid_has_taken) {
   crash("c");
   boot("a", "Master");
-  const auto known = old().known_replicas();
+  const auto known = old().meta().known_replicas;
   for (const auto& replica : known) {
     old().forget_address(replica.name == "c" ? replica : replica_info{replica.name, text("a former address")}, now());
   }
-  for (const auto& replica : old().known_replicas()) EXPECT_EQ(replica.endpoints.empty(), replica.name == "c");
-  EXPECT_EQ(old().known_replicas().size(), known.size());
+  for (const auto& replica : old().meta().known_replicas) EXPECT_EQ(replica.report.empty(), replica.name == "c");
+  EXPECT_EQ(old().meta().known_replicas.size(), known.size());
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

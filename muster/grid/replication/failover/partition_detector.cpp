@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void partition_detector::handle_read(const std::optional<grid_record>& record, instant called_at, instant last_contact,
                                      instant now) {
@@ -18,4 +18,4 @@ void partition_detector::handle_read(const std::optional<grid_record>& record, i
   previous_called_at_ = called_at;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/protocol/grid_record.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Detects that a slave is partitioned from its master: the master keeps renewing the arbiter's record, but the slave
 /// does not hear from it. A master that has just died does not count. Nor does a new master that the slave has had no
@@ -19,7 +19,7 @@ class partition_detector {
   /// master last counted this slave as active.
   void handle_read(const std::optional<grid_record>& record, instant called_at, instant last_contact, instant now);
   [[nodiscard]] bool is_out_of_reach(instant last_contact, instant now) const noexcept {
-    return seen_at_ > last_contact && seen_at_ > now - options_.takeover_timeout;
+    return seen_at_ > last_contact && seen_at_ > now - options_.failover_timeout;
   }
 
  private:
@@ -30,4 +30,4 @@ class partition_detector {
   instant seen_at_{instant::min()};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -7,7 +7,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 /// A slave that reads the record once a second, and has heard its master at the first read.
@@ -55,17 +55,17 @@ TEST(a_slave_with_an_arbiter, is_partitioned_while_a_master_that_it_cannot_reach
   settings.has_arbiter = true;
   grid.start(settings);
   replica& slave = *grid.at("b").replica;
-  EXPECT_FALSE(slave.is_partitioned());
+  EXPECT_FALSE(slave.basic_status().is_partitioned);
   prng random{1};
   grid_record record{.database = uuid::random(random),
-                     .term = term::begun_by(term_origin::decision, 1, random),
+                     .term = term::begun_by(lineage::term_origin::decision, 1, random),
                      .holder = {"a", uuid::random(random)}};
   for (record.renewal = 1; record.renewal <= 5; ++record.renewal) {
     slave.handle_arbiter_answer(arbiter::record{std::to_string(record.renewal), to_text(record)}, grid.now());
     grid.run(std::chrono::seconds{1});
   }
-  EXPECT_TRUE(slave.is_partitioned());
+  EXPECT_TRUE(slave.basic_status().is_partitioned);
 }
 
 }  // namespace
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,18 +2,18 @@
 
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void pause_command::advance(instant now) {
   if (now >= next_deadline()) finish(fail(record_watch::timeout()));
   if (running_ && !arbiter_.is_calling()) running_->call = arbiter_.call(std::nullopt, now);
 }
 
-void pause_command::handle_answer(record_watch::news news, instant now) {
-  using enum record_watch::news;
-  if (!running_ || running_->call != arbiter_.last_call() || news == conflict) return;
-  if (news == written) return finish({});
-  if (news == failed) return finish(fail(arbiter_.last_failure()));
+void pause_command::handle_answer(record_watch::answer_kind kind, instant now) {
+  using enum record_watch::answer_kind;
+  if (!running_ || running_->call != arbiter_.last_call() || kind == conflict) return;
+  if (kind == written) return finish({});
+  if (kind == failed) return finish(fail(arbiter_.last_failure()));
   if (const auto usable = check_record(arbiter_.record(), shared_.history()); !usable) return finish(usable);
   grid_record next = *arbiter_.record();
   next.is_paused = running_->pauses;
@@ -26,4 +26,4 @@ void pause_command::finish(const result<void>& outcome) {
   arbiter_.call_soon();  // this command's calls to the arbiter may have delayed the master's renewal
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

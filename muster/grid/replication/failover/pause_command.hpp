@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/failover/record_watch.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Pauses or resumes automatic failover. It reads the arbiter's record and writes it back with only the pause flag
 /// changed, which is safe in any state of the replica.
@@ -16,7 +16,7 @@ class pause_command {
     running_ = request{caller, pauses, now + shared_.options.handover_timeout};
   }
   void advance(instant now);
-  void handle_answer(record_watch::news news, instant now);
+  void handle_answer(record_watch::answer_kind kind, instant now);
   /// Completes the running command with `outcome`. Does nothing if no command is running.
   void finish(const result<void>& outcome);
 
@@ -36,4 +36,4 @@ class pause_command {
   std::optional<request> running_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 constexpr release first_release_with_idle_records{0, 10};
@@ -59,26 +59,26 @@ void record_renewal::renew(std::vector<listed_replica> slaves, instant now) {
   // 1. A write that lists another slave times out, and the master then reads the old record.
   // 2. That slave leaves. The arbiter confirms the unchanged record, so the master stops waiting for the slave.
   // 3. The first write arrives and succeeds, because the version is the same. It lists a slave that lacks changes.
-  const bool is_empty = next.mode == renewal_mode::idle && arbiter_.last_success() == record_watch::news::written &&
-                        next == arbiter_.record();
+  const bool is_empty = next.mode == renewal_mode::idle &&
+                        arbiter_.last_success() == record_watch::answer_kind::written && next == arbiter_.record();
   own_call_ = is_empty ? arbiter_.call_verbatim(next, now) : arbiter_.call(next, now);
 }
 
-std::optional<result<void>> record_renewal::handle_answer(record_watch::news news, instant now) {
-  using enum record_watch::news;
+std::optional<result<void>> record_renewal::handle_answer(record_watch::answer_kind kind, instant now) {
+  using enum record_watch::answer_kind;
   if (own_call_ != arbiter_.last_call()) return std::nullopt;
   const auto if_requested = [this](const result<void>& outcome) {
     return own_call_ > call_before_request_ ? std::optional{outcome} : std::nullopt;
   };
-  if (const auto allowed = news == read ? check_renewal(now) : result<void>{}; !allowed) {
-    arbiter_.set_obstacle(allowed.error());
+  if (const auto allowed = kind == read ? check_renewal(now) : result<void>{}; !allowed) {
+    arbiter_.set_blocker(allowed.error());
     return if_requested(allowed);
   }
   term_check_began_at_.reset();
-  if (news == conflict) return std::nullopt;
-  if (news == failed) return if_requested(fail(arbiter_.last_failure()));
+  if (kind == conflict) return std::nullopt;
+  if (kind == failed) return if_requested(fail(arbiter_.last_failure()));
   confirming_call_ = own_call_;
-  if (news == read) {
+  if (kind == read) {
     arbiter_.call_soon();
     return std::nullopt;
   }
@@ -95,11 +95,11 @@ result<void> record_renewal::check_renewal(instant now) {
 // or the answers of the other replicas must confirm that.
 bool record_renewal::may_recreate_record(instant now) {
   if (shared_.operation.get<operations::promotion>() != nullptr) return true;
-  const duration fresh_for = shared_.options.discovery_timeout + shared_.options.takeover_timeout / 2;
+  const duration fresh_for = shared_.options.search_timeout + shared_.options.failover_timeout / 2;
   if (term_check_began_at_ && now - *term_check_began_at_ <= fresh_for) return leader_.has_passed_term_check(now);
   term_check_began_at_ = now;
   leader_.begin_term_check(now);
   return false;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -8,7 +8,7 @@
 #include "muster/grid/replication/master/in_sync_set.hpp"
 #include "muster/grid/replication/master/leader.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A master's part in leader election (docs/internals/protocols/takeover.md). It renews the arbiter's record, and lists
 /// the slaves that are in sync. If the record is idle and up to date, a renewal writes the same value, which adds no
@@ -25,7 +25,7 @@ class record_renewal {
   void advance(instant now);
   /// Handles the arbiter's answer. Returns the renewal's outcome only if the renewal began after the last
   /// `request_confirmation`.
-  [[nodiscard]] std::optional<result<void>> handle_answer(record_watch::news news, instant now);
+  [[nodiscard]] std::optional<result<void>> handle_answer(record_watch::answer_kind kind, instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
   /// The name of the replica that has replaced this master in the arbiter's record, if any.
@@ -52,4 +52,4 @@ class record_renewal {
   instant deadline_{};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 record_watch::call_number record_watch::call(std::optional<grid_record> replacement, instant now) {
   if (replacement) ++replacement->renewal;
@@ -15,17 +15,17 @@ record_watch::call_number record_watch::call_verbatim(const std::optional<grid_r
   last_success_.reset();
   is_writing_ = replacement.has_value();
   called_at_ = now;
-  call_due_ = now + shared_.options.takeover_timeout / 5;
+  call_due_ = now + shared_.options.failover_timeout / 5;
   auto& request = shared_.effects.arbiter_call.emplace();
   if (replacement) request.replacement = arbiter::record{version_, to_text(*replacement)};
   return ++last_call_;
 }
 
-record_watch::news record_watch::handle_answer(const result<arbiter::record>& answer, instant now) {
+record_watch::answer_kind record_watch::handle_answer(const result<arbiter::record>& answer, instant now) {
   is_calling_ = false;
   if (!answer && answer.error().code == errc::conflict) {
     call_soon();
-    return news::conflict;
+    return answer_kind::conflict;
   }
   if (!answer) return note_failure(answer.error());
   MUSTER_INVARIANT(!is_writing_ || !answer->version.empty(), "a record exists after a successful write");
@@ -44,16 +44,16 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
   confirmed_at_ = called_at_;
   if (has_changed) has_failed_to_write_ = false;
   if (!has_failed_to_write_) failing_since_.reset();
-  if (is_writing_) obstacle_.reset();
-  return last_success_.emplace(is_writing_ ? news::written : news::read);
+  if (is_writing_) blocker_.reset();
+  return last_success_.emplace(is_writing_ ? answer_kind::written : answer_kind::read);
 }
 
-record_watch::news record_watch::note_failure(const error& cause) {
+record_watch::answer_kind record_watch::note_failure(const error& cause) {
   failure_ = cause.message;
   failing_since_ = failing_since_.value_or(called_at_);
   has_failed_to_write_ |= is_writing_;
   unchanged_since_.reset();  // restart the expiry timer, because the master may not have reached the arbiter either
-  return news::failed;
+  return answer_kind::failed;
 }
 
 void record_watch::set_record(std::optional<grid_record> next) {
@@ -72,7 +72,7 @@ bool record_watch::is_unchanged_for(duration time) const noexcept {
 }
 
 bool record_watch::is_expired() const noexcept {
-  const duration timeout = shared_.options.takeover_timeout;
+  const duration timeout = shared_.options.failover_timeout;
   const renewal_mode mode = record_ ? record_->mode : renewal_mode::periodic;
   // A challenge follows two missed heartbeats, which by default take the first fifth of the timeout.
   return mode != renewal_mode::idle && is_unchanged_for(mode == renewal_mode::challenged ? timeout * 4 / 5 : timeout);
@@ -81,8 +81,8 @@ bool record_watch::is_expired() const noexcept {
 void record_watch::update_fault(instant now) {
   shared_.memory.lacks_arbiter = failing_since_.has_value();
   const auto previous = std::exchange(fault_, std::nullopt);
-  if (obstacle_) fault_ = {.is_unreachable = false, .cause = obstacle_->message};
-  if (failing_since_ && now - *failing_since_ >= shared_.options.takeover_timeout / 2) {
+  if (blocker_) fault_ = {.is_unreachable = false, .cause = blocker_->message};
+  if (failing_since_ && now - *failing_since_ >= shared_.options.failover_timeout / 2) {
     fault_ = {.is_unreachable = true, .cause = failure_};
     if (previous && previous->is_unreachable) return;  // log an outage once, even if its errors vary
   }
@@ -96,4 +96,4 @@ void record_watch::observe(const self_description& other) {
   if (shown.database == shared_.history().database && progress(shown) >= progress(furthest_)) furthest_ = shown;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

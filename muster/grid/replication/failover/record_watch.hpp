@@ -8,14 +8,14 @@
 #include "muster/grid/replication/common/shared_state.hpp"
 #include "muster/grid/replication/protocol/grid_record.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Calls the arbiter, one call at a time, and keeps its last answer. It outlives the replica's states. Each call has a
 /// number, so that a state acts only on the answers to its own calls.
 class record_watch {
  public:
   using call_number = std::uint64_t;  ///< calls are numbered from 1
-  enum class news : std::uint8_t { read, written, conflict, failed };
+  enum class answer_kind : std::uint8_t { read, written, conflict, failed };
 
   explicit record_watch(shared_state& shared) noexcept : shared_{shared} {}
 
@@ -24,11 +24,11 @@ class record_watch {
   call_number call(std::optional<grid_record> replacement, instant now);
   /// Like `call`, but keeps the `renewal`. If `replacement` equals `record()`, the record may keep its version too.
   call_number call_verbatim(const std::optional<grid_record>& replacement, instant now);
-  news handle_answer(const result<arbiter::record>& answer, instant now);
+  answer_kind handle_answer(const result<arbiter::record>& answer, instant now);
   /// Makes the next periodic call to the arbiter due at once.
   void call_soon() noexcept { call_due_ = {}; }
   /// Notes why this replica cannot claim or renew the arbiter's record. The next successful write clears the reason.
-  void set_obstacle(std::optional<error> obstacle) { obstacle_ = std::move(obstacle); }
+  void set_blocker(std::optional<error> blocker) { blocker_ = std::move(blocker); }
   /// Updates `fault`, the current problem with the arbiter, and logs it. Call it after each answer of the arbiter has
   /// been handled.
   void update_fault(instant now);
@@ -41,7 +41,7 @@ class record_watch {
   [[nodiscard]] bool is_calling() const noexcept { return is_calling_; }
   [[nodiscard]] call_number last_call() const noexcept { return last_call_; }
   /// `read` or `written` if the last call has succeeded. Nothing while it runs, or if it has failed.
-  [[nodiscard]] std::optional<news> last_success() const noexcept { return last_success_; }
+  [[nodiscard]] std::optional<answer_kind> last_success() const noexcept { return last_success_; }
   [[nodiscard]] bool has_failed_to_write() const noexcept { return has_failed_to_write_; }
   /// When the last call began.
   [[nodiscard]] instant called_at() const noexcept { return called_at_; }
@@ -72,7 +72,7 @@ class record_watch {
   }
 
  private:
-  news note_failure(const error& cause);
+  answer_kind note_failure(const error& cause);
   void set_record(std::optional<grid_record> next);
 
   shared_state& shared_;
@@ -84,7 +84,7 @@ class record_watch {
   call_number last_call_{0};
   bool is_calling_{false};
   bool is_writing_{false};
-  std::optional<news> last_success_;
+  std::optional<answer_kind> last_success_;
   instant called_at_{};
   instant call_due_{};
   instant confirmed_at_{instant::min()};  ///< when the last successful call began
@@ -96,8 +96,8 @@ class record_watch {
   /// that the arbiter has recovered, because it may be full or may deny writes.
   bool has_failed_to_write_{false};
   std::string failure_;
-  std::optional<error> obstacle_;
+  std::optional<error> blocker_;
   std::optional<conditions::arbiter_fault> fault_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

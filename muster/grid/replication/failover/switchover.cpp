@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void switchover_runner::advance(instant now) {
   if (shared_.operation.is_free()) leave_full_disk(now);
@@ -25,7 +25,7 @@ void switchover_runner::leave_full_disk(instant now) {
   shared_.report(
       event_kind::storage_refused, shared_.options.name,
       fmt::format("{}; it therefore hands the master role over to '{}'", shared_.text_of(*refusal), *successor));
-  shared_.memory.ignores_full_disk_until = now + shared_.options.takeover_timeout;
+  shared_.memory.ignores_full_disk_until = now + shared_.options.failover_timeout;
   shared_.operation.begin(operations::switchover{.successor = *successor, .is_for_full_disk = true});
 }
 
@@ -39,7 +39,7 @@ std::optional<std::string> switchover_runner::slave_with_room() const {
   for (const auto& replica : shared_.replica_set.replicas) {
     if (std::ranges::count(record->slaves, replica.name, &listed_replica::name) == 0) continue;
     const std::tuple rank{shared_.last_choices.contains(replica.name),
-                          options.is_short_of_room && options.is_short_of_room(replica.endpoints),
+                          options.is_short_of_room && options.is_short_of_room(replica.report),
                           replica.name < options.name, replica.name};
     if (replica.name != options.name && (!best || rank < *best)) best = rank;
   }
@@ -113,4 +113,4 @@ std::optional<error> switchover_runner::reason_to_refuse_changes() const {
                                              shared_.options.name, running()->successor)};
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/grid/replication/failover/record_renewal.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Runs the master's steps of an `operations::switchover` (docs/internals/protocols/replication.md). It also begins a
 /// switchover if the master's disk is full, but only with an arbiter.
@@ -45,4 +45,4 @@ class switchover_runner {
   record_renewal* const renewal_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

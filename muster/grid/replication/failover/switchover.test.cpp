@@ -5,7 +5,7 @@
 #include "muster/grid/replication/protocol/grid_record.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 struct a_promotion : ::testing::Test {
@@ -149,7 +149,7 @@ struct a_sole_holder : ::testing::Test {
     for (const instant end = now + std::chrono::seconds{30}; now < end; now += std::chrono::milliseconds{50}) {
       self->handle_tick(now);
       for (ready effects = self->poll_ready(now); !effects.empty(); effects = self->poll_ready(now)) {
-        if (effects.persist) self->handle_committed({}, now);
+        if (effects.persist) self->handle_committed({}, /*digest=*/std::nullopt, now);
         if (effects.arbiter_call) self->handle_arbiter_answer(answer(*effects.arbiter_call), now);
       }
     }
@@ -165,7 +165,7 @@ struct a_sole_holder : ::testing::Test {
   /// Master "a" has taken over, and has died together with its slave "c".
   void depose() {
     auto next = record();
-    next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
+    next.term = term::begun_by(lineage::term_origin::failover, next.term.number + 1, random);
     next.slaves = {next.holder, {"c", uuid::random(random)}};
     next.holder = {"a", uuid::random(random)};
     put(to_text(next));
@@ -184,7 +184,7 @@ struct a_sole_holder : ::testing::Test {
 TEST_F(a_sole_holder, unlists_the_slaves_of_its_predecessor_that_do_not_arrive) {
   depose();
   settle();
-  EXPECT_TRUE(self->accepts_changes());
+  EXPECT_TRUE(self->basic_status().accepts_changes);
   EXPECT_EQ(record().term.number, 3U);
   EXPECT_TRUE(record().slaves.empty());
 }
@@ -193,7 +193,7 @@ TEST_F(a_sole_holder, keeps_its_role_and_term_when_the_record_is_deleted_and_wri
   const auto before = record();
   stored = {};
   settle();
-  ASSERT_TRUE(self->accepts_changes());
+  ASSERT_TRUE(self->basic_status().accepts_changes);
   EXPECT_EQ(record().term, before.term);
 }
 
@@ -201,7 +201,7 @@ TEST_F(a_sole_holder, does_not_count_as_catching_up_while_it_repeats_a_claim) {
   depose();
   int attempts = 0;
   admits_write = [&] {
-    EXPECT_FALSE(self->is_catching_up_after_start());
+    EXPECT_FALSE(self->basic_status().is_catching_up_after_start);
     return ++attempts > 1;
   };
   settle();
@@ -209,4 +209,4 @@ TEST_F(a_sole_holder, does_not_count_as_catching_up_while_it_repeats_a_claim) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

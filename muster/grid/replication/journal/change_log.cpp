@@ -6,7 +6,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/replication/journal/checksum.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 result<change_log> change_log::from_entries(std::vector<log_entry> entries, serial last) {
   if (entries.size() > last.value()) {
@@ -15,11 +15,11 @@ result<change_log> change_log::from_entries(std::vector<log_entry> entries, seri
   }
   change_log out{serial{last.value() - entries.size()}};
   for (auto& entry : entries) {
-    if (entry.number != next(out.last_)) {
+    if (entry.number != lineage::next(out.last_)) {
       return fail(
           errc::corrupt,
           "the replication log is corrupt: it has change {} where change {} is expected (the database ends at {})",
-          entry.number, next(out.last_), last);
+          entry.number, lineage::next(out.last_), last);
     }
     out.append(std::move(entry));
   }
@@ -48,7 +48,7 @@ std::optional<std::uint64_t> change_log::checksum_of(serial number) const noexce
 }
 
 void change_log::append(log_entry entry) {
-  MUSTER_INVARIANT(entry.number == next(last_), "the log has no gap");
+  MUSTER_INVARIANT(entry.number == lineage::next(last_), "the log has no gap");
   last_ = entry.number;
   held_bytes_ += entry.change.size_bytes();
   entries_.push_back(std::move(entry));
@@ -76,9 +76,9 @@ serial change_log::trim_point(const bounds& limits, const std::vector<log_entry>
     if (total_bytes <= bytes_hard_max && (is_needed || !is_over_limit || has_trimmed_enough)) break;
     total_bytes -= entries_[i].change.size_bytes();
     --count;
-    keep_from = next(keep_from);
+    keep_from = lineage::next(keep_from);
   }
   return keep_from;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

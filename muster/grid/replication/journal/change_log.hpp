@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// An in-memory copy of the recent changes in the store. They are numbered without gaps up to the last change of the
 /// database. A slave that missed a few changes catches up from the master's log. A slave also uses its own log: before
@@ -30,7 +30,7 @@ class change_log {
   [[nodiscard]] std::size_t held_bytes() const noexcept { return held_bytes_; }
 
   /// Whether the log holds all changes after `after`.
-  [[nodiscard]] bool reaches_back_to(serial after) const noexcept { return next(after) >= first(); }
+  [[nodiscard]] bool reaches_back_to(serial after) const noexcept { return lineage::next(after) >= first(); }
 
   /// The checksum of a change. Nothing if the log does not hold that change.
   [[nodiscard]] std::optional<std::uint64_t> checksum_of(serial number) const noexcept;
@@ -66,4 +66,4 @@ class change_log {
   std::size_t held_bytes_{0};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 log_entry entry(std::uint64_t number, std::size_t size_bytes = 10) {
@@ -109,4 +109,4 @@ RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_trims_changes_that_it_must_
 }
 
 }  // namespace
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

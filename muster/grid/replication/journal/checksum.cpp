@@ -5,7 +5,7 @@
 #include <array>
 #include <boost/endian/conversion.hpp>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 // Each checksum includes a number for the kind of record. The row tables use 0 to 255, so other kinds begin at 256.
@@ -32,4 +32,4 @@ std::uint64_t named_checksum(std::string_view name, byte_view value) noexcept {
   return checksum_in(space_of_names, XXH3_64bits(name.data(), name.size()), value);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

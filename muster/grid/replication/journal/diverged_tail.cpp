@@ -8,7 +8,7 @@
 
 #include "muster/base/codec.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -31,7 +31,7 @@ bool may_be_acknowledged(const diverged_tail& tail) noexcept {
   // Assume that any dropped change may have been acknowledged, because the stored `acknowledged` lags behind the
   // replies to callers. Trust that value only if the arbiter listed the new master as in sync, which guarantees that it
   // has every acknowledged change.
-  return !tail.entries.empty() && (tail.master_term.origin() != term_origin::takeover ||
+  return !tail.entries.empty() && (tail.master_term.origin() != lineage::term_origin::failover ||
                                    tail.entries.front().number <= tail.old_history.acknowledged);
 }
 
@@ -42,8 +42,8 @@ bytes encode(const diverged_tail& tail) {
   }
   out.u8(format_version);
   out.string(tail.replica);
-  encode(out, tail.old_history);
-  encode(out, tail.master_term);
+  lineage::encode(out, tail.old_history);
+  lineage::encode(out, tail.master_term);
   out.size(tail.entries.size());
   for (const auto& entry : tail.entries) {
     out.size(entry.number.value());
@@ -79,13 +79,13 @@ result<diverged_tail> decode_tail(byte_view file) {
   byte_reader in{content.subspan(magic.size() + 1)};
   diverged_tail out;
   out.replica = std::string{in.string()};
-  out.old_history = decode_history(in);
-  out.master_term = decode_term(in);
+  out.old_history = lineage::decode_history(in);
+  out.master_term = lineage::decode_term(in);
   const std::size_t count = in.count(/*item_bytes_min=*/2);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const serial number{in.size()};
     const byte_view change = in.blob();
-    if (!out.entries.empty() && number != next(out.entries.back().number)) in.set_failed();
+    if (!out.entries.empty() && number != lineage::next(out.entries.back().number)) in.set_failed();
     out.entries.push_back({number, shared_bytes{change}});
   }
   if (auto finished = in.finish("the file of diverged changes"); !finished) return fail(finished.error());
@@ -99,10 +99,10 @@ std::string tail_file_name(const diverged_tail& tail) {
     const bool is_safe = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
     if (safe_name.size() < name_length_max) safe_name.push_back(is_safe ? c : '-');
   }
-  const serial first = tail.entries.empty() ? next(tail.old_history.last) : tail.entries.front().number;
+  const serial first = tail.entries.empty() ? lineage::next(tail.old_history.last) : tail.entries.front().number;
   const term last_term = tail.old_history.terms.current();
   return fmt::format("diverged-{}-{}-{}-term{}-{}.tail", safe_name, first, tail.old_history.last, last_term.number,
                      last_term.id.str().substr(0, 8));
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

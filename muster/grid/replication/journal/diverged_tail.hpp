@@ -5,10 +5,10 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The newest changes of a replica, which its new master does not have. The replica saves them to a file and drops
 /// them, so that it can follow that master. `muster db diverged FILE` shows the changes and can apply them again.
@@ -34,4 +34,4 @@ struct diverged_tail {
 /// `old_history`. Characters of the replica's name that are unsafe in a file name become '-'.
 [[nodiscard]] std::string tail_file_name(const diverged_tail& tail);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/base/codec.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -27,15 +27,15 @@ bytes encode(const durable_meta& meta) {
   const bool needs_version_3 = meta.appointed || !meta.disk.is_none() || meta.lost;
   const bool needs_version_2 = meta.previous_terms || meta.abandoned || needs_version_3;
   out.u8(meta.lost ? 4 : needs_version_3 ? 3 : needs_version_2 ? 2 : 1);
-  encode(out, meta.history);
+  lineage::encode(out, meta.history);
   out.u8(static_cast<std::uint8_t>(to_byte(meta.last_role)));
   out.size(meta.known_replicas.size());
   for (const auto& replica : meta.known_replicas) {
     out.string(replica.name);
-    out.blob(replica.endpoints);
+    out.blob(replica.report);
   }
   if (needs_version_2) {
-    encode(out, meta.previous_terms.value_or(lineage{}));
+    lineage::encode(out, meta.previous_terms.value_or(lineage::lineage{}));
     const auto abandoned = meta.abandoned.value_or(abandoned_history{});
     out.size(abandoned.term);
     out.size(abandoned.last.value());
@@ -46,7 +46,7 @@ bytes encode(const durable_meta& meta) {
     out.u8(static_cast<std::uint8_t>(appointed.role));
     out.id(meta.disk);
   }
-  if (meta.lost) encode(out, meta.lost->history);
+  if (meta.lost) lineage::encode(out, meta.lost->history);
   return std::move(out).take();
 }
 
@@ -60,7 +60,7 @@ result<durable_meta> decode_meta(byte_view input) {
                 version, meta_version);
   }
   durable_meta out;
-  out.history = decode_history(in);
+  out.history = lineage::decode_history(in);
   switch (static_cast<role_byte>(in.u8())) {
     case role_byte::none: break;
     case role_byte::master: out.last_role = role::master; break;
@@ -71,12 +71,12 @@ result<durable_meta> decode_meta(byte_view input) {
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     replica_info replica;
     replica.name = std::string{in.string()};
-    const byte_view endpoints = in.blob();
-    replica.endpoints.assign(endpoints.begin(), endpoints.end());
+    const byte_view report = in.blob();
+    replica.report.assign(report.begin(), report.end());
     out.known_replicas.push_back(std::move(replica));
   }
   if (version > 1) {
-    if (auto before = decode_lineage(in); !before.empty()) out.previous_terms = std::move(before);
+    if (auto before = lineage::decode_lineage(in); !before.empty()) out.previous_terms = std::move(before);
     const abandoned_history abandoned{.term = in.size(), .last = serial{in.size()}};
     if (abandoned.term != 0) out.abandoned = abandoned;
   }
@@ -85,7 +85,7 @@ result<durable_meta> decode_meta(byte_view input) {
     if (!appointed.name.empty()) out.appointed = appointed;
     out.disk = in.id();
   }
-  if (version > 3) out.lost = {decode_history(in)};
+  if (version > 3) out.lost = {lineage::decode_history(in)};
   if (auto finished = in.finish("the database's metadata"); !finished) return fail(finished.error());
   return out;
 }
@@ -117,4 +117,4 @@ role role_at_start(const options& configured, const durable_meta& meta) {
   return configured.initdb_from_replica || meta.last_role == role::slave ? role::slave : meta.appointed->role;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

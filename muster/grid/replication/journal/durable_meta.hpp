@@ -6,11 +6,11 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Records the changes of other replicas that a master gave up by starting with --force. `term` is the highest term
 /// number that the master knew at that start. `last` is the highest serial (change number) of the other replicas.
@@ -49,7 +49,7 @@ struct durable_meta {
   /// `history.terms` as it was before this master began its term. It is kept until the master commits a change or a
   /// slave follows it. Before that, no other replica depends on the new term, so a restart as a slave undoes the term
   /// by restoring this value.
-  std::optional<lineage> previous_terms{};
+  std::optional<lineage::lineage> previous_terms{};
   /// Set if this master began its term with --force. When the master restarts, the changes that it gave up may still be
   /// on other replicas. This record lets it start without --force.
   std::optional<abandoned_history> abandoned{};
@@ -81,4 +81,4 @@ struct durable_meta {
 
 [[nodiscard]] role role_at_start(const options& configured, const durable_meta& meta);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 journal::journal(durable_meta meta, change_log log, const options& options)
     : options_{options}, meta_{std::move(meta)}, log_{std::move(log)} {}
@@ -33,7 +33,7 @@ void journal::remember_replica(const replica_info& replica, instant now) {
   const auto known = std::ranges::find(replicas, replica.name, &replica_info::name);
   if (known != replicas.end() && *known == replica) return;
   const bool is_transient = known != replicas.end() && options_.is_transient_change &&
-                            options_.is_transient_change(known->endpoints, replica.endpoints);
+                            options_.is_transient_change(known->report, replica.report);
   std::erase_if(replicas, [&](const replica_info& other) { return other.name == replica.name; });
   replicas.push_back(replica);
   if (replicas.size() > options_.known_replicas_max) replicas.erase(replicas.begin());
@@ -45,7 +45,7 @@ void journal::forget_replica(const replica_info& replica, instant now) {
 }
 
 void journal::forget_address(const replica_info& replica, instant now) {
-  if (std::ranges::contains(meta_.known_replicas, replica)) remember_replica({replica.name, /*endpoints=*/{}}, now);
+  if (std::ranges::contains(meta_.known_replicas, replica)) remember_replica({replica.name, /*report=*/{}}, now);
 }
 
 void journal::mark_term_followed(instant now) {
@@ -96,7 +96,7 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
                        .keep_after = was_ever_replicated ? std::min(slaves_need_after, replicated) : slaves_need_after,
                        .always_keep_after = after.history.acknowledged},
                       entries);
-  out.log_needed_from = next(after.history.acknowledged);
+  out.log_needed_from = lineage::next(after.history.acknowledged);
   return begin(std::move(out), std::move(after), std::move(entries));
 }
 
@@ -161,4 +161,4 @@ void journal::fail(instant now) {
   }
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

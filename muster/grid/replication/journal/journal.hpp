@@ -7,13 +7,13 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/journal/change_log.hpp"
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Keeps track of what this replica has stored. It owns the log of changes, the `history` (the replica's position in
 /// the sequence of changes), and the current *step*. A step is one `commit` to the store.
@@ -41,12 +41,12 @@ class journal {
   void advance_acknowledged(serial upto, instant now);
   /// Records that another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void advance_replicated(serial upto, instant now);
-  /// Appends `replica` to the known replicas if it is new or has new endpoints. The list is then stored immediately,
+  /// Appends `replica` to the known replicas if it is new or has a new report. The list is then stored immediately,
   /// because the replica needs it after a restart. A transient change (`options::is_transient_change`) waits for the
   /// next step.
   void remember_replica(const replica_info& replica, instant now);
   void forget_replica(const replica_info& replica, instant now);
-  /// Clears the endpoints of a known replica, unless they have changed meanwhile.
+  /// Clears the report of a known replica, unless it has changed meanwhile.
   void forget_address(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. A master that restarts as a slave removes its
   /// term from its history if the term had no change and no slave (see `durable_meta::previous_terms`). After this
@@ -91,4 +91,4 @@ class journal {
   std::optional<instant> flush_at_;  ///< when to store `meta_`; set only while it has unstored changes
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

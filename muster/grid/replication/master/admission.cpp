@@ -6,7 +6,7 @@
 
 #include "muster/grid/replication/master/log_shipper.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -20,7 +20,7 @@ bool is_from_same_slave(const slave_session& session, const open& received) {
 std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& received,
                                                                     const follow_verdict& verdict) const {
   const self_description self = shared_.describe_self();
-  if (const auto recent = shared_.check_release(received.from.name, received.from.endpoints); !recent) {
+  if (const auto recent = shared_.check_release(received.from.name, received.from.report); !recent) {
     return objection{refusal::no_common_version, recent.error().message};
   }
   if (!common_version(shared_.options.versions, received.from.versions)) {
@@ -135,7 +135,7 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   slave.version = *common_version(shared_.options.versions, received.from.versions);
   slave.attempt = received.attempt;
   slave.purpose = received.purpose;
-  slave.info = {received.from.name, received.from.endpoints};
+  slave.info = {received.from.name, received.from.report};
   slave.incarnation = received.from.incarnation;
   slave.disk = received.from.disk;
   slave.last_sent = now;
@@ -180,4 +180,4 @@ void log_shipper::answer_open(slave_session& slave) {
                slave.version);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 in_sync_set::in_sync_set(shared_state& shared, const log_shipper& shipper, const claim& won, instant claimed_at)
     : shared_{shared},
@@ -58,7 +58,7 @@ void in_sync_set::check_leadership(const std::optional<conditions::arbiter_fault
 // in-sync slave is not active. This is before a slave finds the record expired, so that the master has time to
 // release the objects that clients have allocated.
 instant in_sync_set::renewal_overdue_at() const noexcept {
-  return renewed_at_ + shared_.options.takeover_timeout * 4 / 5;
+  return renewed_at_ + shared_.options.failover_timeout * 4 / 5;
 }
 
 instant in_sync_set::next_deadline(instant now) const noexcept {
@@ -66,4 +66,4 @@ instant in_sync_set::next_deadline(instant now) const noexcept {
   return std::min(if_ahead(arrival_deadline_), if_ahead(renewal_overdue_at()));
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

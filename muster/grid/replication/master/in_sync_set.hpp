@@ -5,7 +5,7 @@
 #include "muster/grid/replication/master/log_shipper.hpp"
 #include "muster/grid/replication/protocol/grid_record.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Decides which slaves a master lists in the arbiter's record. Like Kafka, it keeps the *maximal* in-sync set: every
 /// slave that the record may list, whether or not unconfirmed writes were applied. The master acknowledges nothing
@@ -59,4 +59,4 @@ class in_sync_set {
   std::optional<conditions::leadership_unconfirmed> unconfirmed_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

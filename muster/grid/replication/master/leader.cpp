@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void leader::start(instant now) {
   batch_changes_max_ = shared_.options.batch_changes_max;
@@ -170,7 +170,7 @@ void leader::advance(instant now) {
   }
   // Too few slaves are active, so no further change may be acknowledged.
   answer_callers(now);
-  proposals_.fail_waiting(next(shared_.history().acknowledged), held_by_all_slaves,
+  proposals_.fail_waiting(lineage::next(shared_.history().acknowledged), held_by_all_slaves,
                           fmt::format("only {} of {} required slaves are active and have it", active_slaves,
                                       shared_.options.active_slaves_min));
 }
@@ -207,4 +207,4 @@ instant leader::next_deadline() const {
   return is_batch_waiting ? std::min(search_.due(), batch_due()) : search_.due();
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

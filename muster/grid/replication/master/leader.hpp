@@ -12,7 +12,7 @@
 #include "muster/grid/replication/master/proposals.hpp"
 #include "muster/grid/replication/ready.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The part of a replica that acts as master. It commits proposals (the changes that callers request) in batches, and
 /// answers callers once the slaves hold their changes.
@@ -94,4 +94,4 @@ class leader {
   std::size_t batch_changes_max_{1};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

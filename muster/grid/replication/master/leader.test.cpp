@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -252,12 +252,12 @@ TEST(leader, answers_each_proposal_of_a_failed_batch_with_the_error_and_changes_
   EXPECT_EQ(grid.at("M").machine->published.size(), 1U);
   EXPECT_EQ(grid.at("M").machine->staged, grid.at("M").machine->published);
   EXPECT_EQ(grid.at("M").replica->history().last, serial{1});
-  EXPECT_EQ(grid.at("M").replica->status().trouble, "'M' cannot store new changes: the disk is full");
+  EXPECT_EQ(grid.at("M").replica->status().status_message, "'M' cannot store new changes: the disk is full");
 
   grid.at("M").disk.commit_error.reset();
   const auto next_ticket = grid.propose("M", "b=1");
   EXPECT_EQ(*grid.answer("M", next_ticket), serial{2});
-  EXPECT_EQ(grid.at("M").replica->status().trouble, "");
+  EXPECT_EQ(grid.at("M").replica->status().status_message, "");
 }
 
 TEST(leader, gives_no_serial_to_a_change_without_an_effect) {
@@ -485,4 +485,4 @@ TEST(leader, closes_its_sessions_and_answers_waiting_callers_when_it_stops) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -1,6 +1,6 @@
 #include "muster/grid/replication/master/leadership_check.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void leadership_check::advance(instant now) {
   while (answered_ < wanted_) {
@@ -15,4 +15,4 @@ void leadership_check::advance(instant now) {
   }
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

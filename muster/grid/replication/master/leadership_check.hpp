@@ -7,7 +7,7 @@
 #include "muster/grid/replication/master/in_sync_set.hpp"
 #include "muster/grid/replication/master/log_shipper.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Proves that no slave had replaced this master at some moment. A change gets that proof from the slaves'
 /// acknowledgements. A request that writes nothing must instead wait for a new *leadership check*. The check passes
@@ -38,4 +38,4 @@ class leadership_check {
   std::uint64_t mark_{0};  ///< the version of the replica set that the slaves must echo for the running check to pass
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

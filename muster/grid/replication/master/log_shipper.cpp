@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 slave_session* log_shipper::find(session_id id, peer_id from) {
   const auto found = sessions_.find(id);
@@ -43,11 +43,11 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
     return;
   }
   slave->matched = received.last;
-  if (received.endpoints && *received.endpoints != slave->info.endpoints) {
-    if (const auto recent = shared_.check_release(slave->info.name, *received.endpoints); !recent) {
+  if (received.report && *received.report != slave->info.report) {
+    if (const auto recent = shared_.check_release(slave->info.name, *received.report); !recent) {
       return close_session(*slave, refusal::no_common_version, recent.error().message, now);
     }
-    slave->info.endpoints = *received.endpoints;
+    slave->info.report = *received.report;
     shared_.journal.remember_replica(slave->info, now);
     if (slave->stage == session_stage::active) refresh_replica_set(now);
   }
@@ -272,7 +272,7 @@ void log_shipper::refresh_replica_set(instant now) {
     if (slave.stage == session_stage::active) serving.push_back(slave.info);
   }
   std::ranges::sort(serving, {}, &replica_info::name);
-  serving.insert(serving.begin(), {shared_.options.name, shared_.endpoints});
+  serving.insert(serving.begin(), {shared_.options.name, shared_.own_report});
   shared_.set_replicas(/*master_first=*/true, std::move(serving));
   for (auto& [id, slave] : sessions_) {
     // A slave with a message in flight gets the new list of replicas with the next message.
@@ -334,7 +334,7 @@ void log_shipper::designate(std::string_view successor, const std::string& text)
 
 void log_shipper::end_term(refusal reason, const std::string& text) {
   close_all(reason, text);
-  shared_.set_replicas(/*master_first=*/false, {{shared_.options.name, shared_.endpoints}});
+  shared_.set_replicas(/*master_first=*/false, {{shared_.options.name, shared_.own_report}});
 }
 
 void log_shipper::close_all(refusal reason, const std::string& text) {
@@ -406,6 +406,7 @@ std::vector<slave_status> log_shipper::slaves() const {
   for (const auto& [id, slave] : sessions_) {
     if (slave.purpose == open_purpose::follow) {
       out.push_back({.name = slave.info.name,
+                     .peer = slave.peer,
                      .active = slave.stage == session_stage::active,
                      .receives_snapshot = slave.stage == session_stage::copying,
                      .matched = slave.matched});
@@ -415,4 +416,4 @@ std::vector<slave_status> log_shipper::slaves() const {
   return out;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -15,7 +15,7 @@
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/replication/status.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The sending end of replication sessions. In a session, a master sends its changes to a slave, or any replica sends
 /// its database to a replica that copies it.
@@ -38,7 +38,7 @@ class log_shipper {
   /// Sends new durable changes to all slaves that are ready for them.
   void ship_all(instant now);
   /// Updates the `replica_set` (the master and its active slaves) and sends it to the slaves. Called when this
-  /// replica begins to serve as master, when its endpoints change, and when its active slaves change.
+  /// replica begins to serve as master, when its report changes, and when its active slaves change.
   void refresh_replica_set(instant now);
   /// Sends a heartbeat now to each active slave that has no changes in flight.
   void ping_active(instant now);
@@ -135,4 +135,4 @@ class log_shipper {
   std::map<std::string, reported_refusal> reported_refusals_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void master_search::begin(instant now) {
   const auto& options = shared_.options;
@@ -16,8 +16,8 @@ void master_search::begin(instant now) {
   const bool is_urgent = !options.has_arbiter && (is_left_alone || shared_.higher_term);
   began_at_ = now;
   due_ = now + shared_.jittered(options.announce_interval);
-  if (is_urgent) due_ = std::min(due_, now + options.discovery_timeout + options.retry_delay_min);
-  round_.begin(shared_, now, options.discovery_timeout);
+  if (is_urgent) due_ = std::min(due_, now + options.search_timeout + options.retry_delay_min);
+  round_.begin(shared_, now, options.search_timeout);
 }
 
 void master_search::hurry(instant now) {
@@ -33,13 +33,13 @@ std::optional<step_down> master_search::observe(const self_description& other, i
     return std::nullopt;
   }
   // Remember the other replica, or the next search or start might not find it.
-  if (other.name != self.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+  if (other.name != self.name) shared_.journal.remember_replica({other.name, other.report}, now);
   if (shared_.options.has_arbiter || may_become_slave(self, other, shared_.configured_role())) {
     return become_slave(fmt::format("replica '{}' has a newer or conflicting history, in term {}", other.name,
                                     other.history.terms.current()));
   }
   return step_down{.reason = *reason + shared_.location_suffix(other),
-                   .has_successor = compare(self.history, other.history).is_successor()};
+                   .has_successor = lineage::compare(self.history, other.history).is_successor()};
 }
 
 step_down master_search::become_slave(const std::string& evidence) {
@@ -64,4 +64,4 @@ void master_search::report_other_master(const self_description& other) {
                         other.name, other.history.database, own.database));
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

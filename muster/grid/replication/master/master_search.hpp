@@ -3,10 +3,10 @@
 #include <optional>
 #include <string>
 
-#include "muster/grid/replication/common/discovery.hpp"
+#include "muster/grid/replication/common/peer_search.hpp"
 #include "muster/grid/replication/master/log_shipper.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Why a master must step down, and what it does next.
 struct step_down {
@@ -27,8 +27,8 @@ class master_search {
   /// Schedules the next search as soon as possible, but at least one second after the previous one began.
   void hurry(instant now);
   [[nodiscard]] instant due() const noexcept { return due_; }
-  [[nodiscard]] discovery& round() noexcept { return round_; }
-  [[nodiscard]] const discovery& round() const noexcept { return round_; }
+  [[nodiscard]] peer_search& round() noexcept { return round_; }
+  [[nodiscard]] const peer_search& round() const noexcept { return round_; }
 
   /// Decides from another replica's description whether this master must step down. If the other replica is a master
   /// that this one can ignore, it is only logged.
@@ -41,10 +41,10 @@ class master_search {
 
   shared_state& shared_;
   const log_shipper& slaves_;
-  discovery round_;
+  peer_search round_;
   instant due_;
   instant began_at_{};
   std::string reported_master_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/base/invariant.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void proposals::add(ticket id, bytes change) {
   if (change.size() > shared_.options.proposal_bytes_max) {
@@ -49,13 +49,13 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
     const std::size_t change_bytes = call.change.size();
     const std::size_t rows_before = out.rows.size();
     const auto staged =
-        call.is_barrier ? result<void>{} : shared_.machine.stage_proposal(next(last), call.change, out.rows);
+        call.is_barrier ? result<void>{} : shared_.machine.stage_proposal(lineage::next(last), call.change, out.rows);
     if (out.rows.size() == rows_before) {  // a change without effect gets no serial
       staged_.push_back(
           {call.id, /*after=*/last, staged.transform([&] { return last; }), change_bytes, leadership_.request()});
       continue;
     }
-    last = next(last);
+    last = lineage::next(last);
     batch_bytes += call.change.size();
     staged_.push_back({call.id, /*after=*/last, /*outcome=*/last, change_bytes});
     out.entries.push_back({last, shared_bytes{std::move(call.change)}});
@@ -119,4 +119,4 @@ void proposals::fail_all(const error& unwritten_error, const error& written_erro
   held_bytes_ = 0;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

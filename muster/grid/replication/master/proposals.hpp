@@ -7,13 +7,13 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/common/shared_state.hpp"
 #include "muster/grid/replication/master/leadership_check.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/ready.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A master's unanswered proposals: the changes that callers have asked it to make. A proposal waits in a queue, is
 /// committed as part of a batch, and then waits until the slaves acknowledge it. To *complete* a proposal is to answer
@@ -82,4 +82,4 @@ class proposals {
   std::size_t held_bytes_{0};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -8,12 +8,12 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/uuid.hpp"
-#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/master/snapshot_sender.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The stages of a slave's session, in order. `copying` is skipped if the plan is `catch_up_plan::log`. In the last two
 /// stages, callers wait for the slave: the master tells a caller that its change has succeeded only when the slave has
@@ -93,4 +93,4 @@ struct slave_session {
   }
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

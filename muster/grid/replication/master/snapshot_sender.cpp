@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 snapshot_sender::snapshot_sender(std::unique_ptr<snapshot_source> source, history position,
                                  std::vector<log_entry> recent, std::optional<std::uint64_t> digest,
@@ -52,4 +52,4 @@ instant snapshot_sender::resend_due() const noexcept {
                             : last_sent_ + resend_delay(options_, in_flight_.front().content.size_bytes());
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -12,7 +12,7 @@
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// How long to wait before resending an unanswered message. The delay grows with the message's size. Otherwise resends
 /// would saturate a slow link, delay the answer further, and so cause more resends.
@@ -61,4 +61,4 @@ class snapshot_sender {
   instant last_sent_{};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 TEST(a_large_snapshot_chunk, is_not_repeated_before_a_slow_link_can_have_carried_it) {
@@ -26,4 +26,4 @@ TEST(a_large_snapshot_chunk, is_not_repeated_before_a_slow_link_can_have_carried
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 contact_table::contact_table(std::vector<std::string> configured)
     : locators_{std::move(configured)}, awaits_locators_{!locators_.empty()} {}
@@ -13,26 +13,26 @@ void contact_table::handle_locators(std::vector<std::string> addresses, std::uin
   if (!awaits_locators_ || round < locators_round_) return;
   locators_round_ = round;
   locators_ = std::move(addresses);
-  std::erase_if(obstacles_, [this](const contact& old) {
+  std::erase_if(blockers_, [this](const contact& old) {
     return old.known_as == contact::kind::locator && std::ranges::count(locators_, old.peer) == 0;
   });
 }
 
 void contact_table::handle_contact(const contact& latest, std::uint64_t round) {
-  constexpr std::size_t obstacles_max = 1024;
+  constexpr std::size_t blockers_max = 1024;
   // Ignore results from an older search round. Such a round is cut short when the next one begins, so its "not reached"
   // means little and must not erase a newer rejection.
-  if (round < obstacles_round_) return;
-  const bool is_obstacle = latest.outcome == reach::rejected || latest.outcome == reach::forwarded;
-  if (is_obstacle) obstacles_round_ = round;
-  std::erase_if(obstacles_,
+  if (round < blockers_round_) return;
+  const bool is_blocker = latest.outcome == reach::rejected || latest.outcome == reach::forwarded;
+  if (is_blocker) blockers_round_ = round;
+  std::erase_if(blockers_,
                 [&](const contact& old) { return old.known_as == latest.known_as && old.peer == latest.peer; });
-  if (is_obstacle) obstacles_.push_back(latest);
-  if (obstacles_.size() > obstacles_max) obstacles_.erase(obstacles_.begin());
+  if (is_blocker) blockers_.push_back(latest);
+  if (blockers_.size() > blockers_max) blockers_.erase(blockers_.begin());
 }
 
 result<void> contact_table::check_locators() const {
-  for (const auto& [known_as, address, outcome, cause] : obstacles_) {
+  for (const auto& [known_as, address, outcome, cause] : blockers_) {
     if (known_as != contact::kind::locator || outcome != reach::rejected) continue;
     return fail(errc::conflict,
                 "a replica runs at `{}` and may have data, but the connection to it was rejected ({}); correct the "
@@ -43,8 +43,8 @@ result<void> contact_table::check_locators() const {
 }
 
 result<void> contact_table::check_not_forwarded() const {
-  const auto found = std::ranges::find(obstacles_, reach::forwarded, &contact::outcome);
-  if (found == obstacles_.end()) return {};
+  const auto found = std::ranges::find(blockers_, reach::forwarded, &contact::outcome);
+  if (found == blockers_.end()) return {};
   return fail(
       errc::conflict,
       "`{}` leads to a server agent that does not have that address, so further servers may be behind it; list "
@@ -55,7 +55,7 @@ result<void> contact_table::check_not_forwarded() const {
 
 result<void> contact_table::check_replicas(const std::vector<replica_info>& known,
                                            const std::vector<self_description>& answers) const {
-  for (const auto& [known_as, name, outcome, cause] : obstacles_) {
+  for (const auto& [known_as, name, outcome, cause] : blockers_) {
     const bool is_known =
         known_as == contact::kind::replica && std::ranges::count(known, name, &replica_info::name) != 0;
     if (!is_known || std::ranges::count(answers, name, &self_description::name) != 0) continue;
@@ -67,4 +67,4 @@ result<void> contact_table::check_replicas(const std::vector<replica_info>& know
   return {};
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -8,7 +8,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The outcome of contacting one peer during a search for replicas.
 enum class reach : std::uint8_t {
@@ -68,9 +68,9 @@ class contact_table {
   std::vector<std::string> locators_;
   const bool awaits_locators_;
   std::uint64_t locators_round_{0};
-  std::uint64_t obstacles_round_{0};
+  std::uint64_t blockers_round_{0};
   std::uint64_t slow_round_{0};
-  std::vector<contact> obstacles_;  ///< oldest first
+  std::vector<contact> blockers_;  ///< oldest first
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

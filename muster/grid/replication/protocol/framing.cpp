@@ -6,7 +6,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -105,4 +105,4 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   return assembled;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

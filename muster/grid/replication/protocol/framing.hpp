@@ -9,7 +9,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The largest payload of one frame. A larger message is sent as several frames. That is rare; an example is a change
 /// that deploys a 1 MB application descriptor. The limit exceeds `options::message_bytes_max`, so that an ordinary
@@ -43,4 +43,4 @@ class frame_assembly {
   std::map<std::uint64_t, partial_message> partials_;  // by message number
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 constexpr std::string_view record_heading = "muster-grid 1\n";
@@ -96,4 +96,4 @@ result<grid_record> parse_grid_record(std::string_view text) {
               "Muster.Registry.Arbiter.Key, or delete the record if no other program uses it");
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

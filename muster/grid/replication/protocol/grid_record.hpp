@@ -6,10 +6,10 @@
 #include <vector>
 #include "muster/base/result.hpp"
 #include "muster/base/uuid.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Identifies a replica in the arbiter's record, by its name and its disk id. An emptied or restored disk gets a new
 /// id.
@@ -56,4 +56,4 @@ struct grid_record {
 /// Parses the output of `to_text`, and ignores lines that a later version has added. Fails with `corrupt`.
 [[nodiscard]] result<grid_record> parse_grid_record(std::string_view text);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

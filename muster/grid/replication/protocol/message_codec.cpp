@@ -9,7 +9,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 namespace {
 
@@ -30,14 +30,14 @@ constexpr unsigned lacks_arbiter_bit = 0x02;
 
 void put(byte_writer& out, const replica_info& replica) {
   out.string(replica.name);
-  out.blob(replica.endpoints);
+  out.blob(replica.report);
 }
 
 replica_info get_replica_info(byte_reader& in) {
   replica_info out;
   out.name = std::string{in.string()};
-  const byte_view endpoints = in.blob();
-  out.endpoints.assign(endpoints.begin(), endpoints.end());
+  const byte_view report = in.blob();
+  out.report.assign(report.begin(), report.end());
   return out;
 }
 
@@ -69,8 +69,8 @@ void put(byte_writer& out, const self_description& replica) {
   out.id(replica.incarnation);
   out.u8(static_cast<std::uint8_t>(replica.role));
   out.u8(static_cast<std::uint8_t>(replica.phase));
-  encode(out, replica.history);
-  out.blob(replica.endpoints);
+  lineage::encode(out, replica.history);
+  out.blob(replica.report);
 }
 
 self_description get_self_description(byte_reader& in) {
@@ -81,9 +81,9 @@ self_description get_self_description(byte_reader& in) {
   out.incarnation = in.id();
   out.role = get_enum(in, role::slave);
   out.phase = get_enum(in, phase::read_only);
-  out.history = decode_history(in);
-  const byte_view endpoints = in.blob();
-  out.endpoints.assign(endpoints.begin(), endpoints.end());
+  out.history = lineage::decode_history(in);
+  const byte_view report = in.blob();
+  out.report.assign(report.begin(), report.end());
   return out;
 }
 
@@ -91,7 +91,8 @@ self_description get_self_description(byte_reader& in) {
 void put(byte_writer& out, const std::vector<log_entry>& entries, serial previous) {
   out.size(entries.size());
   for (const auto& entry : entries) {
-    MUSTER_INVARIANT(entry.number == next(previous), "the changes of a message follow each other without a gap");
+    MUSTER_INVARIANT(entry.number == lineage::next(previous),
+                     "the changes of a message follow each other without a gap");
     previous = entry.number;
     out.blob(entry.change.view());
   }
@@ -104,7 +105,7 @@ std::vector<log_entry> get_entries(byte_reader& in, serial previous) {
   }
   std::vector<log_entry> out;
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
-    previous = next(previous);
+    previous = lineage::next(previous);
     out.push_back({previous, shared_bytes{in.blob()}});
   }
   return out;
@@ -180,7 +181,7 @@ void get(byte_reader& in, opened& out) {
 
 void put(byte_writer& out, const append& content) {
   out.u64(content.session.value());
-  encode(out, content.master_term);
+  lineage::encode(out, content.master_term);
   out.size(content.previous.value());
   out.size(content.acknowledged.value());
   out.u8(
@@ -193,7 +194,7 @@ void put(byte_writer& out, const append& content) {
 
 void get(byte_reader& in, append& out) {
   out.session = session_id{in.u64()};
-  out.master_term = decode_term(in);
+  out.master_term = lineage::decode_term(in);
   out.previous = serial{in.size()};
   out.acknowledged = serial{in.size()};
   const unsigned flags = in.u8();
@@ -209,8 +210,8 @@ void put(byte_writer& out, const appended& content) {
   out.u64(content.session.value());
   out.size(content.last.value());
   out.size(content.replica_set_version);
-  out.u8(content.endpoints ? 1 : 0);
-  if (content.endpoints) out.blob(*content.endpoints);
+  out.u8(content.report ? 1 : 0);
+  if (content.report) out.blob(*content.report);
 }
 
 void get(byte_reader& in, appended& out) {
@@ -218,8 +219,8 @@ void get(byte_reader& in, appended& out) {
   out.last = serial{in.size()};
   out.replica_set_version = in.size();
   if (get_bool(in)) {
-    const byte_view endpoints = in.blob();
-    out.endpoints.emplace(endpoints.begin(), endpoints.end());
+    const byte_view report = in.blob();
+    out.report.emplace(report.begin(), report.end());
   }
 }
 
@@ -227,7 +228,7 @@ void put(byte_writer& out, const snapshot_chunk& content) {
   out.u64(content.session.value());
   out.size(content.index);
   out.u8(content.is_last ? 1 : 0);
-  encode(out, content.history);
+  lineage::encode(out, content.history);
   out.blob(content.content.view());
   put(out, content.recent, content.history.acknowledged);
 }
@@ -236,7 +237,7 @@ void get(byte_reader& in, snapshot_chunk& out) {
   out.session = session_id{in.u64()};
   out.index = in.size();
   out.is_last = get_bool(in);
-  out.history = decode_history(in);
+  out.history = lineage::decode_history(in);
   out.content = shared_bytes{in.blob()};
   out.recent = get_entries(in, out.history.acknowledged);
 }
@@ -380,4 +381,4 @@ result<message> decode(byte_view input) {
   return out;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The protocol versions that this build supports for a session between a master and a slave. Release 0.9.0 has only
 /// version 1.
@@ -25,4 +25,4 @@ inline constexpr std::uint8_t handshake_version = 0;
 /// malformed input. Never allocates more than a small multiple of the input's size.
 [[nodiscard]] result<message> decode(byte_view input);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 std::string_view to_string(role value) noexcept { return value == role::master ? "master" : "slave"; }
 
@@ -64,4 +64,4 @@ const self_description* claimed_sender(const message& received) {
       received);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -10,13 +10,13 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/strong.hpp"
 #include "muster/base/uuid.hpp"
-#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/protocol/shared_bytes.hpp"
 #include "muster/grid/replication/store.hpp"
 
 /// The messages between replicas. The replication core treats them as datagrams: they may be lost, duplicated and
 /// reordered. message_codec.hpp has their encoding and versions; framing.hpp splits large ones for the transport.
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A connection to another replica process, numbered by the code that drives the core. An id is never reused for
 /// another process.
@@ -57,10 +57,10 @@ struct version_range {
 /// The highest version that both ranges contain; nothing if there is none.
 [[nodiscard]] std::optional<std::uint8_t> common_version(version_range left, version_range right) noexcept;
 
-/// The name and endpoints of a replica. The registry encodes the endpoints; they are opaque here.
+/// A replica's name, and its report, which includes its endpoints. The registry encodes the report; it is opaque here.
 struct replica_info {
   std::string name;
-  bytes endpoints;
+  bytes report;
 
   friend bool operator==(const replica_info&, const replica_info&) = default;
 };
@@ -92,7 +92,7 @@ struct self_description {
   replication::role role{role::slave};
   replication::phase phase{phase::searching};
   replication::history history;
-  bytes endpoints;
+  bytes report;
   uuid disk{};  ///< the disk's id, if the replica has an arbiter; only handshake messages carry it
   replication::evidence evidence{};
 
@@ -203,8 +203,8 @@ struct appended {
   session_id session;
   serial last;
   std::uint64_t replica_set_version{0};
-  /// The slave's endpoints, if they have changed since `open` and the replica set still shows the old ones.
-  std::optional<bytes> endpoints{};
+  /// The slave's report, if it has changed since `open` and the replica set still shows the old one.
+  std::optional<bytes> report{};
   friend bool operator==(const appended&, const appended&) = default;
 };
 
@@ -257,4 +257,4 @@ using message = std::variant<describe, description, open, refused, opened, appen
 /// they belong to a session that began with a handshake.
 [[nodiscard]] const self_description* claimed_sender(const message& received);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

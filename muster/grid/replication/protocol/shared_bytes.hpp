@@ -7,7 +7,7 @@
 
 #include "muster/base/bytes.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Immutable bytes with shared ownership. The log, the store and the messages to all slaves point to the same bytes of
 /// a change, instead of copying them.
@@ -32,4 +32,4 @@ class shared_bytes {
   std::shared_ptr<const bytes> content_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -12,7 +12,7 @@
 #include "muster/grid/replication/protocol/message_codec.hpp"
 #include "tests/support/golden.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 bytes some_bytes() { return *rc::gen::arbitrary<bytes>(); }
@@ -31,14 +31,14 @@ self_description some_description() {
     out.history.last = serial{source.below(1000)};
     out.history.acknowledged = serial{source.below(out.history.last.value() + 1)};
   }
-  out.endpoints = some_bytes();
+  out.report = some_bytes();
   return out;
 }
 
 std::vector<log_entry> some_entries(serial after) {
   std::vector<log_entry> out;
   for (int i = *rc::gen::inRange(0, 5); i > 0; --i) {
-    after = next(after);
+    after = lineage::next(after);
     out.push_back({after, shared_bytes{some_bytes()}});
   }
   return out;
@@ -79,7 +79,7 @@ message some_message() {
     }
     case 6: {
       appended out{session, serial{number()}, number()};
-      if (*rc::gen::arbitrary<bool>()) out.endpoints = some_bytes();
+      if (*rc::gen::arbitrary<bool>()) out.report = some_bytes();
       return out;
     }
     case 7: {
@@ -118,7 +118,7 @@ self_description a_slave() {
   out.history.last = serial{400};
   out.history.acknowledged = serial{399};
   out.history.replicated = serial{398};
-  out.endpoints = {0xee, 0xef};
+  out.report = {0xee, 0xef};
   return out;
 }
 
@@ -214,7 +214,7 @@ TEST(replication_golden_file, holds_a_whole_frame_and_the_parts_of_a_split_one) 
 }
 
 TEST(replication_golden_file, holds_the_later_versions_of_the_durable_meta) {
-  lineage one_term;
+  lineage::lineage one_term;
   one_term.begin({.number = 1, .id = uuid_of(0xc1)}, serial{1});
   durable_meta forced;
   forced.previous_terms = one_term;
@@ -441,4 +441,4 @@ TEST(durable_meta, with_an_unknown_role_is_refused) {
 }
 
 }  // namespace
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

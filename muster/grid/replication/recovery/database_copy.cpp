@@ -9,14 +9,14 @@
 #include "muster/grid/replication/checks/copy_checks.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 database_copy::database_copy(shared_state& shared, std::string source_name, instant now)
     : shared_{shared}, occasion_{occasion::at_start}, source_name_{std::move(source_name)} {
   search(now);
 }
 
-database_copy::database_copy(shared_state& shared, const discovery::answer& source, instant now)
+database_copy::database_copy(shared_state& shared, const peer_search::answer& source, instant now)
     : shared_{shared}, occasion_{occasion::while_running}, source_name_{source.replica.name} {
   open_session(source.from, now);
 }
@@ -53,7 +53,7 @@ void database_copy::advance(instant now) {
 
 void database_copy::search(instant now) {
   enter(stage::searching);
-  search_.begin(shared_, now, shared_.options.discovery_timeout);
+  search_.begin(shared_, now, shared_.options.search_timeout);
 }
 
 bool database_copy::is_source(const self_description& other) const {
@@ -67,7 +67,7 @@ void database_copy::handle_description(peer_id from, const description& received
   // name. In that case, keep waiting for its successor.
   const bool is_old_master =
       other.phase == phase::stepped_down || (other.role == role::slave && source_name_ == shared_.options.master_name);
-  if (is_source(other) && !is_old_master) search_.end_by(now + shared_.options.discovery_grace);
+  if (is_source(other) && !is_old_master) search_.end_by(now + shared_.options.search_grace);
 }
 
 void database_copy::choose_source(instant now) {
@@ -76,7 +76,7 @@ void database_copy::choose_source(instant now) {
     return std::tuple{is_serving_master(other), other.history.terms.current().number, other.history.last};
   };
   std::vector<std::string> names;
-  const discovery::answer* best = nullptr;
+  const peer_search::answer* best = nullptr;
   for (const auto& answer : search_.answers()) {
     if (is_source(answer.replica) && (best == nullptr || rank(answer.replica) > rank(best->replica))) best = &answer;
     names.push_back(answer.replica.name);
@@ -115,7 +115,7 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
   if (!is_awaited(received.attempt, from)) return shared_.decline_session(from, received.session);
   session_ = received;
   const auto& source = received.from;
-  if (const auto recent = shared_.check_release(source.name, source.endpoints); !recent) {
+  if (const auto recent = shared_.check_release(source.name, source.report); !recent) {
     return give_up(refusal::no_common_version, recent.error().message);
   }
   if (!common_version(shared_.options.versions, {received.version, received.version})) {
@@ -126,13 +126,13 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
                    fmt::format("cannot copy the database of replica '{}', because it offers no snapshot", source.name));
   }
   replicas_ = received.replicas.replicas;
-  replicas_.push_back({source.name, source.endpoints});
+  replicas_.push_back({source.name, source.report});
   receiver_.emplace(shared_, source);
-  const auto found = compare(shared_.history(), source.history);
+  const auto found = lineage::compare(shared_.history(), source.history);
   const bool has_tail = found.has_same_database() && shared_.history().last > found.fork;
   // If the source's database was restored or started with --force, the operator has already chosen to discard the
   // changes that the source lacks.
-  const bool given_up = found.shortfall != shortfall::by_promotion;
+  const bool given_up = found.lag_cause != lineage::lag_cause::by_promotion;
   if (has_tail && tail_.begin(found.fork, source, given_up)) return enter(stage::saving_tail);
   continue_receiving(now);
 }
@@ -240,4 +240,4 @@ void database_copy::give_up(refusal reason, const std::string& text) {
   outcome_ = fail(errc::unavailable, "{}", text);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/replication/common/discovery.hpp"
+#include "muster/grid/replication/common/peer_search.hpp"
 #include "muster/grid/replication/slave/snapshot_receiver.hpp"
 #include "muster/grid/replication/slave/tail_saver.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Replaces this replica's database with a snapshot of another replica, the *source*, which may have any role. The
 /// caller has decided that this is right, and keeps the replica in the phase `copying` until there is an `outcome`.
@@ -28,10 +28,10 @@ class database_copy {
   /// Starts a copy on a running replica, with a single attempt over an open connection. Afterwards the replica is a
   /// slave, whatever role is configured, unless it is a master that has just recovered its corrupt database
   /// (`restores_lost_master`).
-  database_copy(shared_state& shared, const discovery::answer& source, instant now);
+  database_copy(shared_state& shared, const peer_search::answer& source, instant now);
 
   void handle_description(peer_id from, const description& received, instant now);
-  void handle_discovery_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
+  void handle_search_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
   void handle_opened(peer_id from, const opened& received, instant now);
   void handle_refused(peer_id from, const refused& received, instant now);
   void handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now);
@@ -89,7 +89,7 @@ class database_copy {
   stage stage_{stage::backing_off};
   instant deadline_{instant_never};  ///< when the current stage times out
   std::uint64_t attempt_{1};
-  discovery search_;
+  peer_search search_;
   peer_id source_;
   std::optional<opened> session_;
   std::string session_end_;  ///< why the last session has ended
@@ -100,4 +100,4 @@ class database_copy {
   std::optional<result<void>> outcome_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
@@ -33,14 +33,14 @@ struct a_database_copy : ::testing::Test {
     shared.emplace(cluster::defaults("own", role::master), meta,
                    change_log::from_entries(std::move(log), meta.history.last).value(), machine, random);
     shared->show_state_of(state);
-    copy.emplace(*shared, discovery::answer{source, session.from}, now);
+    copy.emplace(*shared, peer_search::answer{source, session.from}, now);
     copy->handle_opened(source, session, now);
   }
 
   void begin_with_a_further_change() {
     durable_meta meta;
     meta.history = session.from.history;
-    meta.history.last = next(meta.history.last);
+    meta.history.last = lineage::next(meta.history.last);
     begin(meta, {{meta.history.last, shared_bytes{text("four=4")}}});
   }
 
@@ -170,13 +170,13 @@ TEST_F(a_database_copy, searches_three_times_for_a_source_that_it_knows_only_by_
   begin();
   copy.emplace(*shared, "absent", now);
   while (!copy->outcome()) copy->advance(copy->next_deadline());
-  EXPECT_EQ(shared->memory.last_discovery_round, 3U);
+  EXPECT_EQ(shared->memory.last_search_round, 3U);
   expect_failure("no replica named 'absent' answers");
 }
 
 TEST_F(a_database_copy, gives_up_on_a_source_that_does_not_answer_its_request) {
   begin();
-  copy.emplace(*shared, discovery::answer{source, session.from}, now);
+  copy.emplace(*shared, peer_search::answer{source, session.from}, now);
   copy->advance(now + shared->options.open_timeout - 1ms);
   EXPECT_FALSE(copy->outcome());
   copy->advance(now + shared->options.open_timeout);
@@ -187,7 +187,7 @@ TEST_F(a_database_copy, asks_again_only_if_the_source_refuses_because_it_is_not_
   begin();
   copy.emplace(*shared, "source", now);
   const auto find_source = [this] {
-    copy->handle_description(source, {shared->memory.last_discovery_round, session.from}, now);
+    copy->handle_description(source, {shared->memory.last_search_round, session.from}, now);
     copy->advance(copy->next_deadline());
     return std::get<open>(shared->effects.messages.back().content).attempt;
   };
@@ -255,7 +255,7 @@ struct a_rejoin_command : ::testing::Test {
   }
 
   std::uint64_t command(const std::string& at, const std::string& name) {
-    grid.at(at).replica->handle_rejoin(ticket{++last_call}, name, grid.now());
+    grid.at(at).replica->handle_command(ticket{++last_call}, operator_commands::rejoin{name}, grid.now());
     grid.barrier(at);  // performs the effects
     grid.run(3s);
     return last_call;
@@ -355,7 +355,7 @@ TEST_F(a_rejoin_command, is_named_when_it_blocks_a_promotion_or_a_switchover) {
 }
 
 TEST_F(a_rejoin_command, that_is_pending_does_not_depose_a_master_that_was_just_promoted) {
-  grid.at("A").replica->handle_rejoin(ticket{2000}, "A", grid.now());
+  grid.at("A").replica->handle_command(ticket{2000}, operator_commands::rejoin{"A"}, grid.now());
   grid.barrier("A");
   grid.run(500ms);
   grid.promote("M", "A");
@@ -367,7 +367,7 @@ TEST_F(a_rejoin_command, that_is_pending_does_not_depose_a_master_that_was_just_
 TEST_F(a_rejoin_command, is_cancelled_by_a_forced_promotion_even_during_its_copy) {
   const auto call = command("A", "A");
   grid.crash("M");
-  grid.at("A").replica->handle_promotion(ticket{2000}, "A", /*force=*/true, grid.now());
+  grid.at("A").replica->handle_command(ticket{2000}, operator_commands::promote{"A", /*force=*/true}, grid.now());
   end_saving("folder");
   expect_failure("A", call, errc::conflict, "is cancelled");
   EXPECT_EQ(grid.at("A").answers.at(2000), serial{1});
@@ -408,4 +408,4 @@ TEST_F(a_rejoin_command, from_another_grid_does_not_take_a_slave_from_its_master
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

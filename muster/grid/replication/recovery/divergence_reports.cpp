@@ -3,7 +3,7 @@
 #include "muster/grid/replication/checks/copy_checks.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 struct finding {
@@ -14,8 +14,8 @@ struct finding {
 
 /// Why `other` cannot follow its successor `self`. Nothing if it can. Also nothing if `self` rejects it, because the
 /// rejection is reported separately.
-std::optional<std::string> find_obstacle(const self_description& self, const self_description& other) {
-  if (!is_serving_master(self) || !compare(other.history, self.history).is_successor()) return std::nullopt;
+std::optional<std::string> find_blocker(const self_description& self, const self_description& other) {
+  if (!is_serving_master(self) || !lineage::compare(other.history, self.history).is_successor()) return std::nullopt;
   if (other.name == self.name && other.role == role::master && other.phase != phase::read_only) {
     return "a former master has the same name as the current master, so it cannot follow; restart the former master "
            "with an IceGrid.Registry.ReplicaName of its own";
@@ -29,12 +29,12 @@ std::optional<std::string> find_obstacle(const self_description& self, const sel
 
 finding compare_replicas(const self_description& self, const self_description& other) {
   using enum finding::kind;
-  if (auto obstacle = find_obstacle(self, other)) return {roles_conflict, *std::move(obstacle)};
-  const auto found = compare(self.history, other.history);
+  if (auto blocker = find_blocker(self, other)) return {roles_conflict, *std::move(blocker)};
+  const auto found = lineage::compare(self.history, other.history);
   if (!found.has_same_database()) return {agree};
   const bool has_started_as_master = other.phase == phase::serving || other.phase == phase::stepped_down;
   const bool is_clone = self.role == role::master && found.has_same_terms();
-  if (has_started_as_master && (is_clone || found.copy == copy_side::other) &&
+  if (has_started_as_master && (is_clone || found.copy == lineage::copy_side::other) &&
       (self.phase == phase::serving || self.phase == phase::active)) {
     return {roles_conflict,
             "a second master runs under this name on a restored or cloned database; " +
@@ -89,4 +89,4 @@ std::map<std::string, std::string> divergence_reports::current(instant now) cons
   return out;
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/replication/common/shared_state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Tracks the running replicas of this database that conflict with this replica in a way that needs an operator:
 /// - a second master on a copy of the database;
@@ -34,4 +34,4 @@ class divergence_reports {
   std::map<uuid, report> by_incarnation_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -3,15 +3,15 @@
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 bool redirect_target::has_newer_data(const self_description& other) const {
-  const auto found = compare(shared_.history(), other.history);
-  const bool is_later = found.is_successor() || found.relation == relation::ahead;
+  const auto found = lineage::compare(shared_.history(), other.history);
+  const bool is_later = found.is_successor() || found.relation == lineage::relation::ahead;
   if (shared_.phase() != phase::stepped_down) return is_later && is_serving_master(other);
   if (other.role == role::slave) return is_later;
   // In a split brain `other` will step down too, so do not redirect clients to it.
-  if (found.relation == relation::rival && found.copy != copy_side::own) return false;
+  if (found.relation == lineage::relation::rival && found.copy != lineage::copy_side::own) return false;
   return is_serving_master(other) && reason_to_step_down(shared_.describe_self(), other);
 }
 
@@ -30,4 +30,4 @@ void redirect_target::advance(instant now) {
   if (is_silent || shared_.is_master_now() || shared_.phase() == phase::active) target_.reset();
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

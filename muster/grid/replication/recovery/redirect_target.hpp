@@ -5,7 +5,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/replication/common/shared_state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Remembers a running replica with newer data than this one, so that clients can be redirected to it. For a slave, the
 /// target is a master with which it has not caught up. For a master that has stepped down, it may also be a slave with
@@ -28,4 +28,4 @@ class redirect_target {
   instant heard_at_{};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

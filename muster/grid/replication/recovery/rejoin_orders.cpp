@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 constexpr duration order_interval = std::chrono::seconds{1};
@@ -26,7 +26,7 @@ result<void> rejoin_orders::begin(ticket id, const std::string& name, instant no
 void rejoin_orders::observe(peer_id from, const self_description& other) {
   const auto found = by_name_.find(other.name);
   if (found == by_name_.end()) return;
-  if (const auto recent = shared_.check_release(other.name, other.endpoints); !recent) return finish(found, recent);
+  if (const auto recent = shared_.check_release(other.name, other.report); !recent) return finish(found, recent);
   order& open_order = found->second;
   const bool is_first = open_order.process.is_none();
   if (is_first) open_order.process = other.incarnation;
@@ -78,4 +78,4 @@ void rejoin_orders::finish(order_map::iterator done, const result<void>& outcome
   by_name_.erase(done);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

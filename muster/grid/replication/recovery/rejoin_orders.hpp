@@ -6,7 +6,7 @@
 
 #include "muster/grid/replication/common/shared_state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A master's side of `muster replicas rejoin`. The master has no session with a replica that it refuses, so it waits
 /// for any message from that replica, and sends the order on the same connection.
@@ -47,4 +47,4 @@ class rejoin_orders {
   instant next_round_{};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "muster/grid/replication/checks/history_checks.hpp"
-#include "muster/grid/replication/common/discovery.hpp"
+#include "muster/grid/replication/common/peer_search.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 result<void> rejoin_runner::check_role() const {
   const auto& name = shared_.options.name;
@@ -28,10 +28,10 @@ result<void> rejoin_runner::begin(operation_slot::on_done done, instant now) {
   constexpr duration search_time = std::chrono::seconds{2};
   if (auto allowed = check_role(); !allowed) return allowed;
   shared_.operation.begin(operations::rejoin{stage::searching, now, now + search_time}, std::move(done));
-  discovery{}.begin(shared_, now, search_time);
+  peer_search{}.begin(shared_, now, search_time);
   // Claim the phase `copying` in the search, so that a master with another database is accepted at any configured
   // address, even that of a known replica (see `judge_answer`).
-  shared_.effects.discovery->question.from.phase = phase::copying;
+  shared_.effects.search->question.from.phase = phase::copying;
   return {};
 }
 
@@ -114,7 +114,7 @@ result<bool> rejoin_runner::may_copy(bool is_idle, instant now) const {
   const bool may_be_listed =
       shared_.options.has_arbiter && shared_.phase() == phase::active && !shared_.journal.meta().disk.is_none();
   if (may_be_listed && !arbiter_.has_changed_since(progress.began_at)) {
-    if (now < std::min(progress.stage_ends_at, progress.began_at + 2 * shared_.options.takeover_timeout)) return false;
+    if (now < std::min(progress.stage_ends_at, progress.began_at + 2 * shared_.options.failover_timeout)) return false;
     return fail(errc::unavailable,
                 "'{}' has not rejoined, because the master does not seem able to write to the arbiter, and a rejoin "
                 "would block all changes until it can; repair the arbiter first",
@@ -135,4 +135,4 @@ void rejoin_runner::await_master(instant now) {
                                 shared_.options.name, found ? shared_.text_of(*found) : "it has not caught up"));
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/grid/replication/failover/record_watch.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 inline constexpr duration rejoin_stage_timeout = std::chrono::seconds{30};
 
@@ -51,4 +51,4 @@ class rejoin_runner {
   result<void> rejection_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 #include "muster/grid/replication/checks/copy_checks.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 bool is_call_of_former_grid(const shared_state& own, const describe& received) {
   const auto& options = own.options;
@@ -28,4 +28,4 @@ bool can_restore_from(const shared_state& own, const self_description& other) {
          restores_lost_master(own.journal.meta(), other.history);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/common/shared_state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 // A resync is an automatic copy of another replica's database, in a grid without an arbiter. These functions detect the
 // two cases that need one.
@@ -20,4 +20,4 @@ namespace muster::replication {
 /// Whether this master has set its corrupt database aside, and `other` is a slave with all its changes.
 [[nodiscard]] bool can_restore_from(const shared_state& own, const self_description& other);
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
@@ -67,7 +67,7 @@ TEST(homecoming, brings_back_the_names_of_the_replicas_that_are_down) {
   grid.run(5s);
   grid.heal_all();
   ASSERT_TRUE(grid.run_until([&] { return grid.is("a", phase::searching); }, 60s));
-  EXPECT_EQ(std::ranges::count(grid.at("a").replica->known_replicas(), "c", &replica_info::name), 1);
+  EXPECT_EQ(std::ranges::count(grid.at("a").replica->meta().known_replicas, "c", &replica_info::name), 1);
 }
 
 TEST(homecoming, leaves_a_master_with_its_own_database_if_the_copy_breaks_off) {
@@ -93,4 +93,4 @@ TEST(homecoming, does_not_happen_after_a_users_change_or_a_forced_start) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -5,7 +5,7 @@
 #include "muster/grid/replication/journal/diverged_tail.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -45,11 +45,11 @@ TEST_F(catch_up, a_fresh_slave_has_no_data_to_serve_before_its_snapshot_is_compl
   start_master();
   write("M", 0, 1000);
   start_slave("A");
-  EXPECT_FALSE(cluster_.at("A").replica->has_database());
+  EXPECT_FALSE(cluster_.at("A").replica->basic_status().has_database);
   cluster_.run_until([&] { return cluster_.is("A", phase::catching_up); }, seconds{5});
-  EXPECT_FALSE(cluster_.at("A").replica->has_database());
+  EXPECT_FALSE(cluster_.at("A").replica->basic_status().has_database);
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_TRUE(cluster_.at("A").replica->has_database());
+  EXPECT_TRUE(cluster_.at("A").replica->basic_status().has_database);
   expect_equal("A", "M");
 }
 
@@ -72,11 +72,11 @@ TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_mess
   master.role = role::master;
   master.phase = phase::serving;
   master.history = cluster_.at("M").replica->history();
-  master.endpoints = {7, 7};
+  master.report = {7, 7};
   cluster_.crash("M");
   cluster_.run(seconds{1});
   const auto is_recorded = [&] {
-    const auto& replicas = cluster_.at("A").replica->known_replicas();
+    const auto& replicas = cluster_.at("A").replica->meta().known_replicas;
     return std::ranges::find(replicas, replica_info{"M", {7, 7}}) != replicas.end();
   };
   master.history.database = {};
@@ -94,7 +94,7 @@ TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_mess
 TEST_F(catch_up, a_slave_with_neither_a_master_nor_a_copy_reports_that_it_has_no_data) {
   start_slave("A");
   cluster_.run(seconds{10});
-  EXPECT_FALSE(cluster_.at("A").replica->has_database());
+  EXPECT_FALSE(cluster_.at("A").replica->basic_status().has_database);
   EXPECT_NE(cluster_.last_event_message("A", event_kind::no_master).find("has no data yet"), std::string::npos);
 }
 
@@ -102,7 +102,7 @@ TEST_F(catch_up, a_slave_that_has_copied_an_empty_database_may_serve) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_TRUE(cluster_.at("A").replica->has_database());
+  EXPECT_TRUE(cluster_.at("A").replica->basic_status().has_database);
   EXPECT_EQ(cluster_.at("A").replica->history().last, serial{0});
 }
 
@@ -213,7 +213,7 @@ TEST_F(catch_up, a_slave_that_crashes_while_it_receives_a_snapshot_restarts_with
   cluster_.cut("A", "M");
   start_slave("A");
   cluster_.run(seconds{3});
-  EXPECT_TRUE(cluster_.at("A").replica->has_database());
+  EXPECT_TRUE(cluster_.at("A").replica->basic_status().has_database);
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 10U);
   cluster_.heal_all();
   ASSERT_TRUE(becomes_active("A"));
@@ -261,7 +261,7 @@ TEST_F(catch_up, a_slave_whose_store_is_full_keeps_its_data_reports_the_cause_an
   const auto ticket = cluster_.propose("M", "b=1");
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.answer("M", ticket) != nullptr; }, milliseconds{100}));
   EXPECT_TRUE(cluster_.is("A", phase::refused));
-  EXPECT_NE(cluster_.at("A").replica->status().trouble.find("the map is full"), std::string::npos);
+  EXPECT_NE(cluster_.at("A").replica->status().status_message.find("the map is full"), std::string::npos);
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 1U);
   EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_dropped).find("the map is full"), std::string::npos);
   cluster_.at("A").disk.commit_error.reset();
@@ -500,18 +500,18 @@ TEST_F(catch_up, new_endpoints_reach_every_replica) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
-  cluster_.at("M").replica->handle_endpoints(text("master-moved"), cluster_.now());
+  cluster_.at("A").replica->handle_report(text("moved"), cluster_.now());
+  cluster_.at("M").replica->handle_report(text("master-moved"), cluster_.now());
   cluster_.run(seconds{2});
   ASSERT_EQ(cluster_.at("M").replicas.replicas.size(), 2U);
-  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].report, text("moved"));
   ASSERT_EQ(cluster_.at("A").replicas.replicas.size(), 2U);
-  EXPECT_EQ(cluster_.at("A").replicas.replicas[0].endpoints, text("master-moved"));
-  EXPECT_EQ(cluster_.at("A").replica->current_master()->endpoints, text("master-moved"));
+  EXPECT_EQ(cluster_.at("A").replicas.replicas[0].report, text("master-moved"));
+  EXPECT_EQ(cluster_.at("A").replica->basic_status().master->report, text("master-moved"));
   // After its next start, each replica uses the new endpoints to reach the others.
-  const auto& known_to_master = cluster_.at("M").replica->known_replicas();
+  const auto& known_to_master = cluster_.at("M").replica->meta().known_replicas;
   EXPECT_NE(std::ranges::find(known_to_master, replica_info{"A", text("moved")}), known_to_master.end());
-  const auto& known_to_slave = cluster_.at("A").replica->known_replicas();
+  const auto& known_to_slave = cluster_.at("A").replica->meta().known_replicas;
   EXPECT_NE(std::ranges::find(known_to_slave, replica_info{"M", text("master-moved")}), known_to_slave.end());
 }
 
@@ -520,8 +520,8 @@ TEST_F(catch_up, new_endpoints_survive_a_crash_shortly_after_the_change) {
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
   cluster_.run(seconds{2});
-  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
-  cluster_.at("M").replica->handle_endpoints(text("master-moved"), cluster_.now());
+  cluster_.at("A").replica->handle_report(text("moved"), cluster_.now());
+  cluster_.at("M").replica->handle_report(text("master-moved"), cluster_.now());
   cluster_.run(milliseconds{600});  // a heartbeat carries the new endpoints
   for (const auto& [name, expected] :
        {std::pair{"M", replica_info{"A", text("moved")}}, std::pair{"A", replica_info{"M", text("master-moved")}}}) {
@@ -551,9 +551,9 @@ TEST_F(catch_up, a_slave_whose_endpoints_change_stays_active) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  cluster_.at("A").replica->handle_report(text("moved"), cluster_.now());
   cluster_.run(seconds{2});
-  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].report, text("moved"));
   EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
 }
 
@@ -562,10 +562,10 @@ TEST_F(catch_up, a_starting_slave_does_not_abandon_its_first_session) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::opening); }, seconds{5}));
-  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  cluster_.at("A").replica->handle_report(text("moved"), cluster_.now());
   ASSERT_TRUE(becomes_active("A"));
   cluster_.run(seconds{2});
-  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].report, text("moved"));
   EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
 }
 
@@ -574,10 +574,10 @@ TEST_F(catch_up, endpoints_that_change_during_a_snapshot_reach_the_master) {
   write("M", 0, 1000);
   start_slave("A");
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::catching_up); }, seconds{5}));
-  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  cluster_.at("A").replica->handle_report(text("moved"), cluster_.now());
   ASSERT_TRUE(becomes_active("A"));
   cluster_.run(seconds{2});
-  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].report, text("moved"));
   EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
   EXPECT_TRUE(cluster_.reported("M", event_kind::snapshot_sent));
 }
@@ -638,4 +638,4 @@ TEST_F(catch_up, a_known_slave_that_returns_costs_the_master_no_write) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

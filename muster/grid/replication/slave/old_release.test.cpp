@@ -3,19 +3,19 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
 using ::testing::HasSubstr;
 
-/// In these tests a replica's endpoints are the version that it announces.
+/// In these tests a replica's report is the version that it announces.
 struct a_replica_of_an_old_release : ::testing::Test {
   static options options_of(const std::string& name, role own_role, std::string_view version) {
     auto out = cluster::defaults(name, own_role);
-    out.endpoints = text(std::string{version});
+    out.report = text(std::string{version});
     if (version != "0.10.0") return out;  // only this release checks its peers
-    out.read_version = [](byte_view endpoints) { return std::string{endpoints.begin(), endpoints.end()}; };
+    out.read_version = [](byte_view report) { return std::string{report.begin(), report.end()}; };
     return out;
   }
   void start(std::string_view master_version, std::string_view slave_version) {
@@ -24,7 +24,7 @@ struct a_replica_of_an_old_release : ::testing::Test {
     grid.run(30s);
   }
   void announce(const std::string& name, std::string_view version) {
-    grid.at(name).replica->handle_endpoints(text(std::string{version}), grid.now());
+    grid.at(name).replica->handle_report(text(std::string{version}), grid.now());
     grid.barrier(name);  // performs the effects
     grid.run(30s);
   }
@@ -69,4 +69,4 @@ TEST_F(a_replica_of_an_old_release, is_refused_as_a_master_once_it_announces_its
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

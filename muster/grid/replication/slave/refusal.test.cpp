@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -243,7 +243,7 @@ TEST_F(refusals, a_slave_leaves_its_master_for_one_of_a_higher_term) {
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("B", phase::serving); }, seconds{10}));
   ASSERT_TRUE(cluster_.run_until(
       [&] {
-        const auto master = cluster_.at("A").replica->current_master();
+        const auto master = cluster_.at("A").replica->basic_status().master;
         return master && master->name == "B" && cluster_.is("A", phase::active);
       },
       seconds{60}));
@@ -286,7 +286,7 @@ TEST_F(refusals, a_master_remembers_a_bounded_number_of_refused_replicas) {
     request.from.versions = {200, 200};
     ASSERT_TRUE(answer_to<refused>(request));
   }
-  const auto remembered = cluster_.at("M").replica->recent_refusals(cluster_.now());
+  const auto remembered = cluster_.at("M").replica->health(cluster_.now()).recent_refusals;
   EXPECT_LE(remembered.size(), 64U);
   EXPECT_TRUE(remembered.contains("100"));
 }
@@ -294,7 +294,7 @@ TEST_F(refusals, a_master_remembers_a_bounded_number_of_refused_replicas) {
 TEST_F(refusals, a_slave_that_acknowledges_a_change_that_the_master_lacks_loses_its_session) {
   const history own = cluster_.at("M").replica->history();
   const auto granted = answer_to<opened>(open_request("B", own)).value();
-  cluster_.inject("M", peer_id{1'000'000}, appended{.session = granted.session, .last = next(own.last)});
+  cluster_.inject("M", peer_id{1'000'000}, appended{.session = granted.session, .last = lineage::next(own.last)});
   EXPECT_EQ(std::get<closed>(cluster_.sent_to_unknown_peers.back().content).reason, refusal::cannot_apply);
   EXPECT_EQ(cluster_.at("M").replica->history(), own);
 }
@@ -393,13 +393,13 @@ class a_slave_of_played_masters : public refusals {
     const auto& farewell = std::get<closed>(cluster_.sent_to_unknown_peers.back().content);
     EXPECT_EQ(farewell.reason, reason);
     EXPECT_NE(farewell.message.find(words), std::string::npos) << farewell.message;
-    EXPECT_FALSE(cluster_.at("B").replica->has_database());
+    EXPECT_FALSE(cluster_.at("B").replica->basic_status().has_database);
   }
 };
 
 TEST_F(a_slave_of_played_masters, follows_neither_of_two_unknown_ones_with_the_same_term_number) {
   EXPECT_FALSE(choice_of("B", {rival("X"), rival("Y")}));
-  EXPECT_NE(cluster_.at("B").replica->trouble().find("cannot know which one to follow"), std::string::npos);
+  EXPECT_NE(cluster_.at("B").replica->status().status_message.find("cannot know which one to follow"), std::string::npos);
 }
 
 TEST_F(a_slave_of_played_masters, prefers_its_own_to_rivals_with_the_same_term_number) {
@@ -444,4 +444,4 @@ TEST_F(a_slave_of_played_masters, ignores_changes_while_it_awaits_a_snapshot) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/journal/checksum.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 bool snapshot_receiver::offer(snapshot_chunk&& chunk) {
   // Chunks this far ahead of the next expected one are ignored, because a correct sender has only a few in flight.
@@ -75,4 +75,4 @@ result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
   return sink_->finish();
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

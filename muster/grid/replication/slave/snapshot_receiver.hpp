@@ -12,7 +12,7 @@
 #include "muster/grid/replication/common/shared_state.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Puts the chunks of one snapshot in order, and builds a new state from them. The replica's current state stays
 /// untouched until `install`.
@@ -52,4 +52,4 @@ class snapshot_receiver {
   std::uint64_t digest_{0};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

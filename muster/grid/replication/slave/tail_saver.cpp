@@ -6,12 +6,12 @@
 
 #include "muster/grid/replication/journal/diverged_tail.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 bool tail_saver::begin(serial fork, const self_description& sender, bool given_up) {
   if (shared_.is_saving_file) return true;  // an earlier session is already saving the file, so wait for it
   const change_log& log = shared_.journal.log();
-  auto message = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
+  auto message = fmt::format("this replica drops changes {} to {}, which '{}' does not have", lineage::next(fork),
                              shared_.history().last, sender.name);
   if (log.size() == 0) {
     shared_.report(event_kind::tail_not_saved, shared_.options.name,
@@ -46,4 +46,4 @@ result<void> tail_saver::handle_saved(const result<std::string>& file) {
   return {};
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

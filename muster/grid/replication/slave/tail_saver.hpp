@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/common/shared_state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Before a snapshot replaces a replica's data, saves the changes that the snapshot's sender lacks (the
 /// `diverged_tail`) to a file, and logs that for the operator.
@@ -23,4 +23,4 @@ class tail_saver {
   std::string message_;  ///< describes the changes that are being saved
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 namespace {
 
 result<void> already_bootstrapping(const std::string& rival) {
@@ -35,10 +35,10 @@ result<void> check_bootstrap(const shared_state& shared, const record_watch& arb
 
 void bootstrapping::begin_asking(instant now) {
   shared_.emptiness.forget_answers();
-  first_round_ = shared_.memory.last_discovery_round + 1;
+  first_round_ = shared_.memory.last_search_round + 1;
   // Allow time for several searches. A replica that has just started answers only after its own first search, and an
   // unreachable replica makes each search run until its timeout.
-  gives_up_at_ = now + 4 * shared_.options.discovery_timeout;
+  gives_up_at_ = now + 4 * shared_.options.search_timeout;
 }
 
 void bootstrapping::observe(const self_description& other, instant now) {
@@ -57,16 +57,16 @@ void bootstrapping::handle_message(peer_id from, message& received, instant now)
 void bootstrapping::advance(instant now) {
   if (const auto allowed = check_bootstrap(shared_, arbiter_, now); !allowed) return withdraw(allowed);
   if (now < next_deadline()) return;
-  if (!search_.is_running()) return search_.begin(shared_, now, shared_.options.discovery_timeout);
+  if (!search_.is_running()) return search_.begin(shared_, now, shared_.options.search_timeout);
   search_.cancel();
   next_search_at_ = now + shared_.options.retry_delay_min;
-  const auto round = shared_.memory.last_discovery_round;
+  const auto round = shared_.memory.last_search_round;
   if (shared_.contacts.awaits_lookup(round)) return begin_asking(now);
   const auto counted = check_all_counted(now);
   if (!counts_round(round) || (!counted && now < gives_up_at_)) return;
   if (!counted && !is_forced_) return withdraw(counted);
   // Remember the replicas that answered, so that the new master reports them as missing until they follow it.
-  for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+  for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.report}, now);
   leave(to::starting{.as = to::starting::cause::designation});
 }
 
@@ -89,4 +89,4 @@ void bootstrapping::withdraw(const result<void>& reason) {
   leave(to::starting{});
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/grid/replication/states/state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// Checks the conditions for `muster bootstrap` on this replica that even --force cannot override.
 [[nodiscard]] result<void> check_bootstrap(const shared_state& shared, const record_watch& arbiter, instant now);
@@ -25,7 +25,7 @@ class bootstrapping final : public role_state {
   void advance(instant now) override;
   void handle_message(peer_id from, message& received, instant now) override;
   void observe(const self_description& other, instant now) override;
-  void handle_discovery_complete(std::uint64_t round) override { search_.handle_complete(round); }
+  void handle_search_complete(std::uint64_t round) override { search_.handle_complete(round); }
   /// Whether the search with this `round` number began after this replica started to bootstrap. Only answers to such a
   /// search prove that the other replicas are empty.
   [[nodiscard]] bool counts_round(std::uint64_t round) const noexcept { return round >= first_round_; }
@@ -43,10 +43,10 @@ class bootstrapping final : public role_state {
   void withdraw(const result<void>& reason);
 
   const bool is_forced_;
-  discovery search_;
+  peer_search search_;
   std::uint64_t first_round_{0};
   instant next_search_at_{};
   instant gives_up_at_{};  ///< when to stop waiting for replicas that do not answer
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -2,11 +2,11 @@
 #include <gtest/gtest.h>
 
 #include "muster/grid/replication/checks/emptiness_check.hpp"
+#include "muster/grid/replication/checks/foreign_replicas.hpp"
 #include "muster/grid/replication/checks/history_checks.hpp"
-#include "muster/grid/replication/checks/strangers.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using namespace std::chrono_literals;
@@ -54,46 +54,50 @@ TEST(bootstrapping, never_happens_without_the_command_and_works_at_any_server) {
     waiting_servers grid;
     grid.run(10min);
     EXPECT_EQ(grid.count_in(phase::searching), 3);
-    EXPECT_TRUE(grid.at(name).replica->awaits_bootstrap());
-    EXPECT_THAT(grid.at(name).replica->trouble(), HasSubstr("muster bootstrap"));
+    EXPECT_TRUE(grid.at(name).replica->basic_status().awaits_bootstrap);
+    EXPECT_THAT(grid.at(name).replica->status().status_message, HasSubstr("muster bootstrap"));
     EXPECT_EQ(grid.try_bootstrap(name), "");
     EXPECT_TRUE(grid.is(name, phase::serving));
     EXPECT_EQ(grid.count_in(phase::active), 2);
-    for (const auto& any : grid.names) EXPECT_EQ(grid.at(any).replica->trouble(), "");
+    for (const auto& any : grid.names) EXPECT_EQ(grid.at(any).replica->status().status_message, "");
   }
 }
 
 TEST(bootstrapping, waits_for_each_address_that_the_latest_search_has_resolved) {
   waiting_servers grid;
-  grid.at("a").replica->handle_locators({"b", "c", "d"}, /*round=*/2);
-  grid.at("a").replica->handle_locators({"b", "c"}, /*round=*/1);
+  grid.at("a").replica->handle_search(/*round=*/2, search_events::locators{{"b", "c", "d"}}, grid.now());
+  grid.at("a").replica->handle_search(/*round=*/1, search_events::locators{{"b", "c"}}, grid.now());
   EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server agent answers at `d`;"));
-  grid.at("a").replica->handle_locators({"b", "c"}, /*round=*/3);
+  grid.at("a").replica->handle_search(/*round=*/3, search_events::locators{{"b", "c"}}, grid.now());
   EXPECT_EQ(grid.try_bootstrap("a"), "");
 }
 
 TEST(bootstrapping, does_not_advise_starting_a_server_that_rejects_the_connection) {
   waiting_servers grid;
   grid.crash("c");
-  grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::rejected, "unknown CA"}, /*round=*/1);
-  grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::not_reached}, /*round=*/0);
+  grid.at("a").replica->handle_search(/*round=*/1, contact{contact::kind::locator, "c", reach::rejected, "unknown CA"},
+                                      grid.now());
+  grid.at("a").replica->handle_search(/*round=*/0, contact{contact::kind::locator, "c", reach::not_reached},
+                                      grid.now());
   EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("rejected (unknown CA)"));
-  grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::not_reached}, /*round=*/2);
+  grid.at("a").replica->handle_search(/*round=*/2, contact{contact::kind::locator, "c", reach::not_reached},
+                                      grid.now());
   EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server agent answers at `c`;"));
 }
 
 TEST(bootstrapping, does_not_create_a_grid_for_each_server_behind_a_forwarded_address) {
   waiting_servers grid;
-  grid.at("a").replica->handle_locators({"b", "c", "balancer"}, /*round=*/1);
-  grid.at("a").replica->handle_contact({contact::kind::locator, "balancer", reach::forwarded}, /*round=*/1);
-  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("--advertise"));
+  grid.at("a").replica->handle_search(/*round=*/1, search_events::locators{{"b", "c", "balancer"}}, grid.now());
+  grid.at("a").replica->handle_search(/*round=*/1, contact{contact::kind::locator, "balancer", reach::forwarded},
+                                      grid.now());
+  EXPECT_THAT(grid.at("a").replica->status().status_message, HasSubstr("--advertise"));
   EXPECT_THAT(grid.try_bootstrap("a"), AllOf(HasSubstr("`balancer` leads to"), HasSubstr("--force")));
   EXPECT_EQ(grid.try_bootstrap("a", /*force=*/true), "");
 }
 
 TEST(bootstrapping, waits_for_a_pending_lookup_even_with_force) {
   waiting_servers grid;
-  grid.at("a").replica->handle_slow_lookup(/*round=*/1000);
+  grid.at("a").replica->handle_search(/*round=*/1000, search_events::slow_lookup{}, grid.now());
   const auto number = grid.bootstrap("a", /*force=*/true);
   grid.run(30s);
   EXPECT_FALSE(grid.at("a").answers.contains(number));
@@ -116,7 +120,7 @@ TEST(bootstrapping, is_refused_even_with_force_until_the_last_database_is_gone) 
   grid.rebuild("b");
   grid.rebuild("a");
   EXPECT_THAT(grid.try_bootstrap("a", /*force=*/true), HasSubstr("'c' has a database"));
-  EXPECT_FALSE(grid.at("a").replica->awaits_bootstrap());
+  EXPECT_FALSE(grid.at("a").replica->basic_status().awaits_bootstrap);
   grid.rebuild("c");
   grid.run(1s);
   EXPECT_EQ(grid.try_bootstrap("a"), "");
@@ -187,7 +191,7 @@ TEST(an_empty_grid, is_invited_only_by_a_more_established_one_that_lists_it) {
 TEST(an_empty_grid, at_a_forgotten_servers_address_is_invited_only_if_it_has_that_servers_name) {
   prng random{1};
   const auto full = unrelated_master("b", 5, random);
-  const trail way{.is_configured = true, .is_listed = true, .forgotten = {"c"}};
+  const address_origin way{.is_configured = true, .is_listed = true, .forgotten = {"c"}};
   EXPECT_EQ(judge_answer(full, unrelated_master("c", 1, random), way, /*keeps_role=*/true), answer_verdict::invited);
   EXPECT_NE(judge_answer(full, unrelated_master("w", 1, random), way, /*keeps_role=*/true), answer_verdict::invited);
 }
@@ -225,4 +229,4 @@ TEST(an_empty_grid, is_never_suggested_as_the_source_for_a_full_one) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

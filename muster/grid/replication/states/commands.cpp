@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 operation_slot::on_done commands::answer(ticket id) const {
   return [&shared = shared_, id](const result<void>& outcome) { shared.complete_command(id, outcome); };
@@ -121,4 +121,4 @@ result<void> commands::rejoin(ticket id, const std::string& name, instant now) {
               shared_.options.name, name);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,9 +6,9 @@
 #include "muster/grid/replication/recovery/rejoin_runner.hpp"
 #include "muster/grid/replication/states/role_machine.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
-/// Admits or rejects an operator's commands, and begins their operations. `replica` describes each command. If a
+/// Admits or rejects an operator's commands, and begins their operations. inputs.hpp describes each command. If a
 /// function fails, nothing has begun, and the caller must answer the ticket.
 ///
 /// A command that conflicts with a running one fails with `conflict`, and the error names the running command. There
@@ -36,4 +36,4 @@ class commands {
   rejoin_runner& rejoins_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/recovery/rejoin_runner.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void copying::enter(instant now) {
   if (entry_.reason == purpose::initdb) {
@@ -108,8 +108,8 @@ void copying::handle_peer_gone(peer_id peer, instant now) {
   if (copy_) copy_->handle_peer_gone(peer, now);
 }
 
-void copying::handle_discovery_complete(std::uint64_t round) {
-  if (copy_) copy_->handle_discovery_complete(round);
+void copying::handle_search_complete(std::uint64_t round) {
+  if (copy_) copy_->handle_search_complete(round);
 }
 
 void copying::stop(refusal reason, const error& cause) {
@@ -117,4 +117,4 @@ void copying::stop(refusal reason, const error& cause) {
   if (copy_) copy_->stop();
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 #include "muster/grid/replication/recovery/database_copy.hpp"
 #include "muster/grid/replication/states/state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The state in which the replica replaces its database with another replica's. For a rejoin, it first makes a backup
 /// of its own database.
@@ -17,7 +17,7 @@ class copying final : public role_state {
   void advance(instant now) override;
   void handle_message(peer_id from, message& received, instant now) override;
   void handle_peer_gone(peer_id peer, instant now) override;
-  void handle_discovery_complete(std::uint64_t round) override;
+  void handle_search_complete(std::uint64_t round) override;
   void handle_committed(write_purpose /*purpose*/, const result<void>& outcome, instant now) override {
     copy_->handle_committed(outcome, now);
   }
@@ -47,4 +47,4 @@ class copying final : public role_state {
   std::optional<database_copy> copy_;  ///< the running transfer; empty while the old database is being backed up
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/checks/history_checks.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void deposed::handle_tick(instant now) {
   if (search_.round().is_over(now)) {
@@ -36,4 +36,4 @@ void deposed::observe(const self_description& other, instant now) {
   leave(to::starting{});
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 
 #include "muster/grid/replication/states/state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The state of a master without an arbiter that has stepped down, and may not become a slave yet. It keeps searching
 /// until it can follow another master, or can resume because the master role is vacant (see `is_role_vacant`). Its
@@ -19,7 +19,7 @@ class deposed final : public role_state {
   void handle_tick(instant now) override;
   void handle_message(peer_id from, message& received, instant now) override;
   void observe(const self_description& other, instant now) override;
-  void handle_discovery_complete(std::uint64_t round) override { search_.round().handle_complete(round); }
+  void handle_search_complete(std::uint64_t round) override { search_.round().handle_complete(round); }
   void stop(refusal reason, const error& cause) override { shipper_.end_term(reason, cause.message); }
 
   [[nodiscard]] instant next_deadline() const override { return std::min(search_.due(), search_.round().deadline()); }
@@ -35,4 +35,4 @@ class deposed final : public role_state {
   master_search search_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void following::enter(instant now) {
   follower_.start(now);
@@ -41,8 +41,8 @@ void following::begin_promotion(election_reason reason, instant now) {
                      .force = reason == election_reason::forced});
 }
 
-void following::handle_arbiter_answer(record_watch::news news, instant now) {
-  auto won = election_->handle_answer(news, now);
+void following::handle_arbiter_answer(record_watch::answer_kind kind, instant now) {
+  auto won = election_->handle_answer(kind, now);
   if (!won) return;
   // A rejoin that is still waiting must end now. It would otherwise go on later, and depose the new master.
   if (shared_.operation.get<operations::promotion>() == nullptr) {
@@ -83,4 +83,4 @@ instant following::next_deadline() const {
   return std::min(follower_.next_deadline(), election_ ? election_->next_deadline() : instant_never);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

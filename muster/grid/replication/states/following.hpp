@@ -5,7 +5,7 @@
 #include "muster/grid/replication/slave/follower.hpp"
 #include "muster/grid/replication/states/state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The replica is a slave. It follows a master or searches for one, and with an arbiter it takes part in elections.
 class following final : public role_state {
@@ -18,8 +18,8 @@ class following final : public role_state {
   void handle_message(peer_id from, message& received, instant now) override;
   void observe(const self_description& other, instant now) override { follower_.observe(other, now); }
   void handle_peer_gone(peer_id peer, instant now) override { follower_.handle_peer_gone(peer, now); }
-  void handle_discovery_complete(std::uint64_t round) override { follower_.handle_discovery_complete(round); }
-  void handle_arbiter_answer(record_watch::news news, instant now) override;
+  void handle_search_complete(std::uint64_t round) override { follower_.handle_search_complete(round); }
+  void handle_arbiter_answer(record_watch::answer_kind kind, instant now) override;
   void handle_committed(write_purpose /*purpose*/, const result<void>& outcome, instant now) override {
     follower_.handle_committed(outcome, now);
   }
@@ -34,7 +34,9 @@ class following final : public role_state {
   [[nodiscard]] bool is_idle() const override { return !election_ || !election_->is_claiming(); }
   [[nodiscard]] replication::role role() const override { return role::slave; }
   [[nodiscard]] replication::phase phase() const override { return follower_.current_phase(); }
-  [[nodiscard]] std::optional<replication::condition> condition() const override { return follower_.obstacle(); }
+  [[nodiscard]] std::optional<replication::condition> condition() const override {
+    return follower_.finder().blocker();
+  }
   [[nodiscard]] replication::follower& follower() noexcept { return follower_; }
   [[nodiscard]] bool is_partitioned() const noexcept { return election_ && election_->is_partitioned(); }
 
@@ -47,4 +49,4 @@ class following final : public role_state {
   std::optional<election> election_;  ///< set only if there is an arbiter
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 leading::leading(const replica_parts& parts, to::leading entry, instant now)
     : role_state{parts},
@@ -56,8 +56,8 @@ void leading::resign(const step_down& cause) {
   cause.becomes_slave ? leave(to::starting{}) : leave(to::deposed{cause});
 }
 
-void leading::handle_arbiter_answer(record_watch::news news, instant now) {
-  const auto outcome = renewal_->handle_answer(news, now);
+void leading::handle_arbiter_answer(record_watch::answer_kind kind, instant now) {
+  const auto outcome = renewal_->handle_answer(kind, now);
   if (!outcome) return;
   if (shared_.operation.get<operations::promotion>() != nullptr) shared_.operation.finish(*outcome);
   switchover_.handle_confirmation(*outcome, now);
@@ -67,7 +67,7 @@ void leading::handle_committed(write_purpose purpose, const result<void>& outcom
   if (purpose == write_purpose::data) return leader_.handle_committed(outcome, now);
   if (!switchover_.handle_resignation_stored(outcome, now)) return;
   orders_.interrupt();
-  leave(to::starting{.election_backoff_end = now + shared_.options.takeover_timeout / 2});
+  leave(to::starting{.election_backoff_end = now + shared_.options.failover_timeout / 2});
 }
 
 void leading::stop(refusal reason, const error& cause) {
@@ -95,4 +95,4 @@ std::optional<error> leading::reason_to_refuse_changes() const {
   return switchover_.reason_to_refuse_changes();
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/grid/replication/recovery/rejoin_orders.hpp"
 #include "muster/grid/replication/states/state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The replica is the master, for one term.
 class leading final : public role_state {
@@ -17,8 +17,8 @@ class leading final : public role_state {
   void advance(instant now) override;
   void handle_tick(instant now) override { leader_.handle_tick(now); }
   void observe(const self_description& other, instant now) override;
-  void handle_discovery_complete(std::uint64_t round) override { search_.round().handle_complete(round); }
-  void handle_arbiter_answer(record_watch::news news, instant now) override;
+  void handle_search_complete(std::uint64_t round) override { search_.round().handle_complete(round); }
+  void handle_arbiter_answer(record_watch::answer_kind kind, instant now) override;
   void handle_committed(write_purpose purpose, const result<void>& outcome, instant now) override;
   void stop(refusal reason, const error& cause) override;
 
@@ -46,4 +46,4 @@ class leading final : public role_state {
   std::optional<conditions::stepped_down> stepped_down_;  ///< set after stepping down, while the last write is pending
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 
 #include "muster/base/overloaded.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 role_machine::role_machine(const replica_parts& parts)
     : parts_{parts}, state_{std::in_place_type<halted>, parts, to::halted{}}, current_{&std::get<halted>(state_)} {
@@ -39,4 +39,4 @@ void role_machine::halt(to::halted end, refusal reason, const error& cause, inst
   settle(now);
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

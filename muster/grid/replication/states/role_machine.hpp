@@ -10,7 +10,7 @@
 #include "muster/grid/replication/states/leading.hpp"
 #include "muster/grid/replication/states/starting.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The state machine for a replica's role. README.md has the diagram. Only `become` replaces the state.
 class role_machine final : public state_view {
@@ -51,4 +51,4 @@ class role_machine final : public state_view {
   halted placeholder_{parts_, {}};
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

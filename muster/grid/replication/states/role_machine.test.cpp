@@ -4,7 +4,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 /// A new master that has begun to store its first term.
@@ -55,7 +55,7 @@ TEST_F(a_role_machine, stops_leading_at_once_but_changes_its_state_only_after_th
   auto successor = shared.describe_self();
   successor.name = "successor";
   successor.incarnation = uuid::random(random);
-  successor.history.terms.begin(term::begun_by(term_origin::promotion, 2, random), serial{1});
+  successor.history.terms.begin(term::begun_by(lineage::term_origin::promotion, 2, random), serial{1});
   roles.active().observe(successor, now);
   EXPECT_FALSE(roles.settle(now));
   EXPECT_EQ(roles.in<leading>(), nullptr);
@@ -72,4 +72,4 @@ TEST_F(a_role_machine, does_not_unlist_a_healthy_slave_when_the_master_has_resta
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

@@ -2,7 +2,7 @@
 
 #include "muster/grid/replication/test_cluster.hpp"
 
-namespace muster::replication::testing {
+namespace muster::grid::replication::testing {
 namespace {
 
 using std::chrono::milliseconds;
@@ -64,7 +64,7 @@ class start : public ::testing::Test {
 TEST_F(start, of_a_fresh_master_begins_a_database_and_term_1) {
   start_replica("M", role::master);
   ASSERT_TRUE(serves("M"));
-  EXPECT_TRUE(cluster_.at("M").replica->has_database());
+  EXPECT_TRUE(cluster_.at("M").replica->basic_status().has_database);
   EXPECT_EQ(term_of("M").number, 1U);
   EXPECT_TRUE(cluster_.reported("M", event_kind::term_begun));
 }
@@ -160,7 +160,7 @@ TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_mee
   // The read-only master does not disturb the real master's slaves either.
   cluster_.crash("B");
   join("B");
-  EXPECT_EQ(cluster_.at("B").replica->current_master()->name, "M");
+  EXPECT_EQ(cluster_.at("B").replica->basic_status().master->name, "M");
   EXPECT_FALSE(cluster_.reported("B", event_kind::refused_by_master));
 }
 
@@ -181,7 +181,7 @@ TEST_F(start, of_a_slave_asks_no_other_replica_and_serves_its_copy_without_the_m
   cluster_.crash("M");
   cluster_.crash("A");
   start_replica("A", role::slave);
-  EXPECT_TRUE(cluster_.at("A").replica->has_database());
+  EXPECT_TRUE(cluster_.at("A").replica->basic_status().has_database);
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 2U);
   cluster_.run(seconds{30});
   EXPECT_TRUE(cluster_.is("A", phase::searching));
@@ -239,7 +239,7 @@ TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
   // A knows that change 3 was acknowledged, so A does not follow a master that lacks this change.
   cluster_.run(seconds{5});
   EXPECT_TRUE(cluster_.is("A", phase::refused));
-  EXPECT_NE(cluster_.at("A").replica->status().trouble.find("muster replicas rejoin A"), std::string::npos);
+  EXPECT_NE(cluster_.at("A").replica->status().status_message.find("muster replicas rejoin A"), std::string::npos);
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 3U);
 }
 
@@ -464,13 +464,13 @@ TEST_F(start, is_refused_while_a_replica_with_its_name_runs_even_with_force) {
   auto created = replica::make(options, {}, machine, random, cluster_.now());
   ASSERT_TRUE(created);
   ready effects = (*created)->poll_ready(cluster_.now());
-  ASSERT_TRUE(effects.discovery);
+  ASSERT_TRUE(effects.search);
   self_description other;
   other.name = "A";
   other.incarnation = uuid::random(random);
-  (*created)->handle_message(peer_id{1}, description{effects.discovery->question.round, other}, cluster_.now());
-  (*created)->handle_discovery_complete(effects.discovery->question.round, cluster_.now());
-  EXPECT_EQ((*created)->current_phase(), phase::start_refused);
+  (*created)->handle_message(peer_id{1}, description{effects.search->question.round, other}, cluster_.now());
+  (*created)->handle_search(effects.search->question.round, search_events::complete{}, cluster_.now());
+  EXPECT_EQ((*created)->basic_status().phase, phase::start_refused);
 }
 
 TEST_F(start, of_a_promoted_slave_under_its_masters_name_reports_that_the_old_master_does_not_answer) {
@@ -558,4 +558,4 @@ TEST_F(start, with_invalid_options_fails) {
 }
 
 }  // namespace
-}  // namespace muster::replication::testing
+}  // namespace muster::grid::replication::testing

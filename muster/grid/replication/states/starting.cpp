@@ -10,20 +10,20 @@
 
 #include "muster/grid/lineage/comparison.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 void starting::enter(instant now) {
   if (entry_.as == cause::slave) return start_as_slave();
   if (entry_.claim) return take_over(entry_.claim->claim);
   if (entry_.as == cause::designation || entry_.as == cause::vacancy) return decide_start_as_master(entry_.others, now);
   stage_ = stage::asking;
-  discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
+  search_.begin(shared_, now, shared_.options.startup_check_timeout);
 }
 
 void starting::take_over(const claim& won) {
   history& own = new_meta_.history;
   own.database = won.record.database;
-  if (own.terms.current() != won.record.term) own.terms.begin(won.record.term, next(own.last));
+  if (own.terms.current() != won.record.term) own.terms.begin(won.record.term, lineage::next(own.last));
   new_meta_.previous_terms.reset();
   new_meta_.abandoned.reset();
   new_term_report_ =
@@ -36,10 +36,10 @@ bool starting::may_yield_to(const self_description& other) const {
   // A promoted master becomes a slave instead of refusing to start. Otherwise it would stay down forever, because there
   // is no setting that the operator could correct.
   if (is_promotion() || shared_.configured_role() == role::slave) return true;
-  const auto found = compare(shared_.history(), other.history);
+  const auto found = lineage::compare(shared_.history(), other.history);
   if (options.name != options.master_name || options.read_only || other.name == options.name) return false;
   if (is_serving_master(other)) {
-    return found.has_same_database() && (options.initdb_from_replica || found.relation == relation::successor);
+    return found.has_same_database() && (options.initdb_from_replica || found.relation == lineage::relation::successor);
   }
   return is_starting_master(other) && found.is_successor();
 }
@@ -48,7 +48,7 @@ bool starting::may_await_successor(const self_description& other) const {
   const auto& options = shared_.options;
   return options.name == options.master_name && !options.read_only && other.role == role::slave &&
          other.name != options.name && shared_.journal.meta().last_role == role::master &&
-         !shared_.memory.unasked.empty() && compare(shared_.history(), other.history).is_successor();
+         !shared_.memory.unasked.empty() && lineage::compare(shared_.history(), other.history).is_successor();
 }
 
 void starting::start_as_slave() {
@@ -73,7 +73,7 @@ void starting::start_as_slave() {
 }
 
 void starting::handle_message(peer_id from, message& received, instant now) {
-  if (const auto* answer = std::get_if<description>(&received)) discovery_.handle_description(from, *answer, now);
+  if (const auto* answer = std::get_if<description>(&received)) search_.handle_description(from, *answer, now);
   role_state::handle_message(from, received, now);
 }
 
@@ -81,7 +81,7 @@ bool starting::must_await_candidate(const std::vector<self_description>& others)
   if (is_promotion() || entry_.force || shared_.journal.meta().last_role != role::master) return false;
   return std::ranges::any_of(others, [this](const self_description& other) {
     return is_starting_master(other) && other.name != shared_.options.name &&
-           compare(shared_.history(), other.history).has_same_terms();
+           lineage::compare(shared_.history(), other.history).has_same_terms();
   });
 }
 
@@ -90,13 +90,11 @@ void starting::handle_tick(instant now) {
   const duration timeout = shared_.options.startup_check_timeout;
   if (stage_ == stage::awaiting_candidate) {
     stage_ = stage::asking_again;
-    return discovery_.begin(shared_, now, timeout);
+    return search_.begin(shared_, now, timeout);
   }
-  if (shared_.contacts.awaits_lookup(shared_.memory.last_discovery_round)) {
-    return discovery_.begin(shared_, now, timeout);
-  }
-  discovery_.cancel();
-  const auto others = discovery_.descriptions();
+  if (shared_.contacts.awaits_lookup(shared_.memory.last_search_round)) return search_.begin(shared_, now, timeout);
+  search_.cancel();
+  const auto others = search_.descriptions();
   if (stage_ == stage::asking && must_await_candidate(others)) {
     stage_ = stage::awaiting_candidate;
     candidate_decides_at_ = now + timeout;
@@ -107,7 +105,7 @@ void starting::handle_tick(instant now) {
 }
 
 instant starting::next_deadline() const {
-  return stage_ == stage::awaiting_candidate ? candidate_decides_at_ : discovery_.deadline();
+  return stage_ == stage::awaiting_candidate ? candidate_decides_at_ : search_.deadline();
 }
 
 void starting::report_silent_replicas(const std::vector<self_description>& others) {
@@ -172,10 +170,10 @@ void starting::begin_term(const start_verdict& verdict) {
   }
   const bool is_copy = verdict.kind == start_kind::promotion && !new_meta_.last_role;
   shared_.memory.has_started_restored = is_copy;
-  auto origin = is_copy ? term_origin::copy : term_origin::promotion;
-  if (entry_.force || verdict.kind == start_kind::fresh) origin = term_origin::decision;
+  auto origin = is_copy ? lineage::term_origin::copy : lineage::term_origin::promotion;
+  if (entry_.force || verdict.kind == start_kind::fresh) origin = lineage::term_origin::decision;
   const term new_term = term::begun_by(origin, *verdict.new_term_number, shared_.random);
-  new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
+  new_meta_.history.terms.begin(new_term, lineage::next(new_meta_.history.last));
   new_meta_.abandoned = verdict.abandoned;
   const char* restart_cause =
       entry_.force ? "the start was forced" : "this master resumes, because its successor is a slave again";
@@ -239,8 +237,9 @@ void starting::handle_committed(write_purpose /*purpose*/, const result<void>& o
 void starting::finish() {
   if (role() == role::slave) return leave(to::following{entry_.election_backoff_end});
   std::vector<peer_id> predecessors;
-  for (const auto& [peer, other] : discovery_.answers()) {
-    const bool is_predecessor = compare(shared_.history(), other.history).relation == relation::predecessor;
+  for (const auto& [peer, other] : search_.answers()) {
+    const bool is_predecessor =
+        lineage::compare(shared_.history(), other.history).relation == lineage::relation::predecessor;
     if (other.role == role::master && is_predecessor) predecessors.push_back(peer);
   }
   leave(to::leading{entry_.claim, std::move(predecessors)});
@@ -257,11 +256,11 @@ void starting::fall_back_to_slave(const std::string& objection, instant now) {
   }
   // Stay out of elections for a while, because the cause may be a full disk. If this replica kept claiming the
   // arbiter's record, the record would never expire, and no other slave could take over.
-  leave(to::starting{.election_backoff_end = now + 2 * shared_.options.takeover_timeout});
+  leave(to::starting{.election_backoff_end = now + 2 * shared_.options.failover_timeout});
 }
 
 void starting::refuse(const std::string& reason) {
   leave(to::halted{role(), phase::start_refused, conditions::start_refused{reason}});
 }
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -7,7 +7,7 @@
 #include "muster/grid/replication/checks/history_checks.hpp"
 #include "muster/grid/replication/states/state.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The state in which the replica takes a role, at the start of the process or later. A master first asks the known
 /// replicas whether it may serve. Both master and slave then persist their role before they do anything else.
@@ -18,7 +18,7 @@ class starting final : public role_state {
   void enter(instant now) override;
   void handle_tick(instant now) override;
   void handle_message(peer_id from, message& received, instant now) override;
-  void handle_discovery_complete(std::uint64_t round) override { discovery_.handle_complete(round); }
+  void handle_search_complete(std::uint64_t round) override { search_.handle_complete(round); }
   void handle_committed(write_purpose purpose, const result<void>& outcome, instant now) override;
 
   [[nodiscard]] instant next_deadline() const override;
@@ -61,10 +61,10 @@ class starting final : public role_state {
 
   const to::starting entry_;
   stage stage_{stage::not_asking};
-  discovery discovery_;
+  peer_search search_;
   instant candidate_decides_at_{};
   durable_meta new_meta_{shared_.journal.meta()};
   std::optional<std::string> new_term_report_;  // logged once the new term is stored
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/grid/replication/master/log_shipper.hpp"
 #include "muster/grid/replication/states/transition.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// The parts of a replica that outlive its states.
 struct replica_parts {
@@ -35,8 +35,8 @@ class role_state : public state_view {
   /// Called whenever another replica describes itself.
   virtual void observe(const self_description& /*other*/, instant /*now*/) {}
   virtual void handle_peer_gone(peer_id /*peer*/, instant /*now*/) {}
-  virtual void handle_discovery_complete(std::uint64_t /*round*/) {}
-  virtual void handle_arbiter_answer(record_watch::news /*news*/, instant /*now*/) {}
+  virtual void handle_search_complete(std::uint64_t /*round*/) {}
+  virtual void handle_arbiter_answer(record_watch::answer_kind /*kind*/, instant /*now*/) {}
   virtual void handle_committed(write_purpose /*purpose*/, const result<void>& /*outcome*/, instant /*now*/) {}
   virtual void handle_file_saved(const result<std::string>& /*path*/, instant /*now*/) {}
   /// Ends all sessions, because the replica halts or copies a database.
@@ -77,4 +77,4 @@ class halted final : public role_state {
   const to::halted entry_;
 };
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

@@ -8,7 +8,7 @@
 #include "muster/grid/replication/failover/election.hpp"
 #include "muster/grid/replication/master/master_search.hpp"
 
-namespace muster::replication {
+namespace muster::grid::replication {
 
 /// A transition names the next state, and has everything that this state gets from the previous one.
 namespace to {
@@ -62,4 +62,4 @@ struct halted {
 using transition =
     std::variant<to::starting, to::bootstrapping, to::following, to::leading, to::deposed, to::copying, to::halted>;
 
-}  // namespace muster::replication
+}  // namespace muster::grid::replication

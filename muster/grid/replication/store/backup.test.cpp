@@ -13,7 +13,7 @@
 #include "tests/support/scratch_directory.hpp"
 #include "tests/support/store_content.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 using tests::child_process;
@@ -140,12 +140,12 @@ TEST(measure, counts_records_pages_and_the_log) {
 }
 
 TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) {
-  class failing_visitor final : public replication::load_visitor {
+  class failing_visitor final : public load_visitor {
     result<void> meta(byte_view) override { return {}; }
     result<void> row(std::uint8_t table, std::uint64_t key, byte_view) override {
       return key == 31 ? fail(errc::corrupt, "row {} of table {} is odd", key, table) : result<void>{};
     }
-    result<void> log(replication::serial, byte_view) override { return {}; }
+    result<void> log(serial, byte_view) override { return {}; }
   };
   const scratch_directory scratch;
   make_database(scratch.path(), /*steps=*/31);
@@ -158,9 +158,9 @@ TEST(check, finds_a_gap_in_the_log) {
   {
     auto acquired = data_directory::acquire(scratch.path());
     auto store = lmdb_store::open(*acquired, {});
-    replication::commit step;
+    commit step;
     for (const std::uint64_t number : {3U, 4U, 6U}) {
-      step.log_append.push_back({replication::serial{number}, replication::shared_bytes{bytes{1}}});
+      step.log_append.push_back({serial{number}, shared_bytes{bytes{1}}});
     }
     ASSERT_TRUE((*store)->commit(std::move(step)));
   }
@@ -197,4 +197,4 @@ TEST(check, survives_damaged_pages_and_reports_them) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::replication

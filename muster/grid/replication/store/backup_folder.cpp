@@ -10,7 +10,7 @@
 #include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 constexpr const char* stale_mark = "outdated";
@@ -33,7 +33,8 @@ result<std::uint64_t> write_backup_files(const std::filesystem::path& folder, co
   return target->select(log_table, MDB_INTEGERKEY)
       .and_then([&] { return target->write_named(meta_table, meta); })
       .and_then([&] {
-        return heading.revocations.empty() ? result<void>{} : save_file(folder / revocations_file, heading.revocations);
+        return heading.revocations.empty() ? result<void>{}
+                                           : os::save_file(folder / revocations_file, heading.revocations);
       })
       .and_then([&] { return target->finish(); });
 }
@@ -49,7 +50,9 @@ result<void> read_backup_again(const std::filesystem::path& folder) {
 /// directory.
 void set_mark(const std::filesystem::path& file, bool is_set) {
   ::unlink(file.c_str());
-  if (is_set) (void)file_descriptor{::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  if (is_set) {
+    (void)os::file_descriptor{::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  }
 }
 
 }  // namespace
@@ -84,4 +87,4 @@ std::int64_t time_of_last_backup(const std::filesystem::path& database) {
   return ::stat((database / backup_mark).c_str(), &status) == 0 ? status.st_mtime : 0;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 
 #include "muster/grid/replication/store/database_file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// The content of a backup, apart from its rows.
 struct backup_heading {
@@ -30,4 +30,4 @@ void mark_backed_up(const std::filesystem::path& database);
 /// The time of the last backup, in seconds since 1970; 0 if there has been none.
 [[nodiscard]] std::int64_t time_of_last_backup(const std::filesystem::path& database);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -4,17 +4,17 @@
 
 #include "muster/grid/replication/journal/durable_meta.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
-class meta_reader final : public replication::load_visitor {
+class meta_reader final : public load_visitor {
  public:
   result<void> meta(byte_view content) override {
     content_ = {content.begin(), content.end()};
     return {};
   }
   result<void> row(std::uint8_t, std::uint64_t, byte_view) override { return {}; }
-  result<void> log(replication::serial, byte_view) override { return {}; }
+  result<void> log(serial, byte_view) override { return {}; }
 
   [[nodiscard]] const bytes& content() const noexcept { return content_; }
 
@@ -24,11 +24,11 @@ class meta_reader final : public replication::load_visitor {
 
 }  // namespace
 
-result<void> mark_for_new_term(os::lmdb_store& store, const replication::options& configured) {
+result<void> mark_for_new_term(replication::lmdb_store& store, const options& configured) {
   meta_reader reader;
   if (auto loaded = store.load(reader); !loaded) return loaded;
   if (reader.content().empty()) return {};
-  auto meta = replication::mark_restored(reader.content(), configured);
+  auto meta = mark_restored(reader.content(), configured);
   if (!meta) return fail(std::move(meta).error());
   replication::commit commit;
   commit.meta = *std::move(meta);
@@ -36,4 +36,4 @@ result<void> mark_for_new_term(os::lmdb_store& store, const replication::options
   return store.commit_and_adopt(std::move(commit));
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/grid/replication/store/database_rewrite.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 result<std::filesystem::path> drop_harmless_damage(const data_directory& directory) {
   auto source = database_reader::open(directory.path());
@@ -15,21 +15,20 @@ result<std::filesystem::path> drop_harmless_damage(const data_directory& directo
       .transform([&] { return kept; });
 }
 
-result<std::optional<replication::durable_meta>> verified_meta_of(const data_directory& directory) {
+result<std::optional<durable_meta>> verified_meta_of(const data_directory& directory) {
   const auto source = database_reader::open(directory.path());
   if (!source && source.error().code != errc::corrupt) return fail(source.error());
   const auto state = source && source->format() != 1 ? source->find_meta(database_format::state_key) : std::nullopt;
   if (!state) return std::nullopt;
-  auto meta = source->is_copy() ? replication::mark_restored(*state).and_then(replication::decode_meta)
-                                : replication::decode_meta(*state);
+  auto meta = source->is_copy() ? mark_restored(*state).and_then(decode_meta) : decode_meta(*state);
   return meta ? std::optional{*std::move(meta)} : std::nullopt;
 }
 
 result<std::filesystem::path> set_database_aside(const data_directory& directory,
-                                                 const std::optional<replication::durable_meta>& verified) {
+                                                 const std::optional<durable_meta>& verified) {
   auto kept = unused_file_name(directory.path(), "damaged");
-  const auto meta = after_loss(verified.value_or(replication::durable_meta{}));
+  const auto meta = after_loss(verified.value_or(durable_meta{}));
   return write_empty_database(directory.path(), encode(meta), kept).transform([&] { return kept; });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -12,11 +12,10 @@
 #include "tests/support/scratch_directory.hpp"
 #include "tests/support/store_content.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
-using replication::serial;
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 constexpr std::uint64_t changes_of_sample = 150;
 constexpr std::uint64_t unacknowledged_changes = 2;
@@ -34,20 +33,20 @@ class sample_database {
     const auto store = lmdb_store::open(directory, {}).value();
     meta.history.database = uuid{{1}};
     meta.history.terms.begin({1, uuid{{2}}}, serial{1});
-    meta.last_role = replication::role::master;
+    meta.last_role = role::master;
     for (std::uint64_t number = 1; number <= changes_of_sample; ++number) {
       meta.history.last = serial{number};
       meta.history.acknowledged = serial{number - std::min(number, unacknowledged_changes)};
-      replication::commit step;
+      commit step;
       step.rows = {{1, number, text_of("row", number, number % 40 == 0 ? 6000 : 90)}, {2, number % 3, bytes{1}}};
       if (number % 7 == 0) step.rows.push_back({1, number - 5, std::nullopt});
-      step.log_append = {{serial{number}, replication::shared_bytes{text_of("change", number, 70)}}};
+      step.log_append = {{serial{number}, shared_bytes{text_of("change", number, 70)}}};
       step.meta = encode(meta);
       content.apply(step);
       EXPECT_TRUE(store->commit(std::move(step)));
     }
     const auto report = measure_database(directory.path()).value();
-    whole = read_file(directory.database_file(), report.file_bytes).value();
+    whole = os::read_file(directory.database_file(), report.file_bytes).value();
     whole.resize((report.pages_used + report.pages_free) * report.page_bytes);
   }
 
@@ -98,7 +97,7 @@ class sample_database {
 
   tests::scratch_directory scratch;
   data_directory directory = data_directory::acquire(scratch.path()).value();
-  replication::durable_meta meta;
+  durable_meta meta;
   tests::store_content content;
   bytes whole;
 };
@@ -166,7 +165,7 @@ TEST(a_damaged_row, leaves_a_database_that_remembers_the_loss_and_cannot_be_back
   EXPECT_EQ(std::filesystem::file_size(kept), sample.whole.size());
   const auto left = sample.open_and_load().value();
   EXPECT_TRUE(left.rows.empty());
-  EXPECT_EQ(replication::decode_meta(left.meta).value().lost.value().history, sample.meta.history);
+  EXPECT_EQ(decode_meta(left.meta).value().lost.value().history, sample.meta.history);
   EXPECT_FALSE(backup_database(sample.directory.path(), sample.scratch.path() / "backup"));
 }
 
@@ -198,4 +197,4 @@ TEST(a_truncated_database, is_reported_at_any_length) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::replication

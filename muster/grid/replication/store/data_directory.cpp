@@ -13,7 +13,7 @@
 
 #include "muster/grid/replication/store/database_reader.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 constexpr mode_t lock_mode = 0640;
@@ -40,16 +40,16 @@ std::unexpected<error> failure_to(const std::string& action, int errno_value) {
     case ENOTDIR:
     case ENOENT:
     case ENAMETOOLONG:
-    case ELOOP: return fail(errc::invalid_argument, "cannot {}: {}", action, system_message(errno_value));
-    default: return storage_failure(errno_value, "cannot " + action);
+    case ELOOP: return fail(errc::invalid_argument, "cannot {}: {}", action, os::system_message(errno_value));
+    default: return os::storage_failure(errno_value, "cannot " + action);
   }
 }
 
 /// Locks the database directory. The error for a directory in use names the exception that IceGrid prints in this case,
 /// because scripts look for it.
-result<file_descriptor> lock(const std::filesystem::path& directory) {
+result<os::file_descriptor> lock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / lock_name;
-  file_descriptor fd{::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, lock_mode)};
+  os::file_descriptor fd{::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, lock_mode)};
   if (!fd) return failure_to(fmt::format("write in the database directory '{}'", directory.string()), errno);
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
@@ -58,7 +58,7 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
                   "(IceUtil::FileLockException)",
                   directory.string(), lock_owner(fd.get()));
     }
-    return fail(errc::io_error, "cannot lock '{}': {}", name.string(), system_message(errno));
+    return fail(errc::io_error, "cannot lock '{}': {}", name.string(), os::system_message(errno));
   }
   // The process id is only information for people: the lock works without it. So a failure to write it, for example on
   // a full disk, is ignored.
@@ -69,9 +69,9 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
 
 /// Takes a read lock on `icedb.lock`. This keeps Ice's own ("stock") `icegridregistry` out of the directory, because
 /// that program needs a write lock on the file before it opens its database.
-result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
+result<os::file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / "icedb.lock";
-  file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};
+  os::file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};
   if (!fd) return failure_to(fmt::format("open the lock file '{}'", name.string()), errno);
   struct flock whole_file{};
   whole_file.l_type = F_RDLCK;
@@ -94,7 +94,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
   }
   if (errno != ENOENT) return failure_to(fmt::format("access the database directory '{}'", path.string()), errno);
   const std::filesystem::path parent = path.has_parent_path() ? path.parent_path() : std::filesystem::path{"."};
-  if (::mkdir(path.c_str(), directory_mode) != 0) {
+  if (::mkdir(path.c_str(), os::directory_mode) != 0) {
     if (errno == ENOENT && ::stat(parent.c_str(), &status) != 0) {
       return fail(errc::invalid_argument,
                   "cannot create the database directory '{}': its parent '{}' does not exist; create it first",
@@ -102,7 +102,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
     }
     return failure_to(fmt::format("create the database directory '{}'", path.string()), errno);
   }
-  if (auto synced = sync_directory(path / ".."); !synced) return fail(std::move(synced).error());
+  if (auto synced = os::sync_directory(path / ".."); !synced) return fail(std::move(synced).error());
   return false;
 }
 
@@ -147,4 +147,4 @@ result<data_directory> data_directory::acquire(const std::filesystem::path& dire
   return data_directory{path, std::move(*locked), std::move(*stock_lock)};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// The directory that holds one replica's database, owned by at most one process.
 ///
@@ -26,12 +26,12 @@ class data_directory {
   [[nodiscard]] std::filesystem::path database_file() const { return path_ / "data.mdb"; }
 
  private:
-  data_directory(std::filesystem::path path, file_descriptor lock, file_descriptor stock_lock)
+  data_directory(std::filesystem::path path, os::file_descriptor lock, os::file_descriptor stock_lock)
       : path_{std::move(path)}, lock_{std::move(lock)}, stock_lock_{std::move(stock_lock)} {}
 
   std::filesystem::path path_;
-  file_descriptor lock_;
-  file_descriptor stock_lock_;  ///< a lock on `icedb.lock`, so that `icegridregistry` cannot use the directory
+  os::file_descriptor lock_;
+  os::file_descriptor stock_lock_;  ///< a lock on `icedb.lock`, so that `icegridregistry` cannot use the directory
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -22,7 +22,7 @@
 #include "muster/grid/replication/store/reader_process.hpp"
 #include "tests/support/scratch_directory.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 using tests::scratch_directory;
@@ -164,8 +164,8 @@ template <typename Action>
 }
 
 /// Locks one byte of LMDB's lock file, as another process would.
-file_descriptor lock_byte_of_lock_file(const std::filesystem::path& directory, off_t offset) {
-  file_descriptor out{::open((directory / "lock.mdb").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, file_mode)};
+os::file_descriptor lock_byte_of_lock_file(const std::filesystem::path& directory, off_t offset) {
+  os::file_descriptor out{::open((directory / "lock.mdb").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, os::file_mode)};
   struct flock range {};
   range.l_type = F_RDLCK;
   range.l_start = offset;
@@ -312,4 +312,4 @@ TEST(the_event_files, report_a_file_that_cannot_be_opened_and_work_again_once_it
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::replication

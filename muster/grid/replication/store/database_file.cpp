@@ -9,7 +9,7 @@
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 constexpr std::uint64_t new_map_bytes_min = std::uint64_t{1} << 20U;
@@ -20,9 +20,10 @@ constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{16} << 20U;
 result<void> keep_file(const std::filesystem::path& file, const std::filesystem::path& name) {
   std::error_code failure;
   std::filesystem::create_hard_link(file, name, failure);
-  if (failure && std::filesystem::copy_file(file, name, failure)) return sync_file(name);
+  if (failure && std::filesystem::copy_file(file, name, failure)) return os::sync_file(name);
   if (failure) {
-    return storage_failure(failure.value(), fmt::format("cannot save the old database file as '{}'", name.string()));
+    return os::storage_failure(failure.value(),
+                               fmt::format("cannot save the old database file as '{}'", name.string()));
   }
   return {};
 }
@@ -88,7 +89,7 @@ result<std::uint64_t> database_file::write_rows(std::uint64_t generation, const 
       const auto name = database_format::rows_table(generation, table);
       if (auto opened = select(name.c_str(), MDB_INTEGERKEY); !opened) return opened;
     }
-    const lmdb::sealed_value row{value, replication::row_checksum(table, key, value)};
+    const lmdb::sealed_value row{value, row_checksum(table, key, value)};
     digest += row.checksum;
     return append({sizeof key, &key}, row);
   });
@@ -98,12 +99,12 @@ result<std::uint64_t> database_file::write_rows(std::uint64_t generation, const 
 result<void> database_file::write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records) {
   auto outcome = select(table, /*flags=*/0);
   for (const auto& [name, value] : records) {
-    if (outcome) outcome = append(lmdb::value_of(name), {value, replication::named_checksum(name, value)});
+    if (outcome) outcome = append(lmdb::value_of(name), {value, named_checksum(name, value)});
   }
   return outcome;
 }
 
-bytes database_file::identity() const { return file_identity(env_.file()); }
+bytes database_file::identity() const { return os::file_identity(env_.file()); }
 
 result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as) {
   if (auto committed = outcome_of(txn_.commit()); !committed) return fail(std::move(committed).error());
@@ -117,14 +118,14 @@ result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as
     // database may be using it.
     ::unlink((directory_ / "lock.mdb").c_str());
   } else if (errno != ENOENT) {
-    return storage_failure(errno, fmt::format("cannot read '{}'", final_name.string()));
+    return os::storage_failure(errno, fmt::format("cannot read '{}'", final_name.string()));
   }
   if (::fsync(env_.file()) != 0 || ::fstat(env_.file(), &status) != 0 ||
       ::rename((directory_ / unfinished_name).c_str(), final_name.c_str()) != 0) {
-    return storage_failure(errno, fmt::format("cannot create '{}'", final_name.string()));
+    return os::storage_failure(errno, fmt::format("cannot create '{}'", final_name.string()));
   }
   env_.close();
-  return sync_directory(directory_).transform([&] { return static_cast<std::uint64_t>(status.st_size); });
+  return os::sync_directory(directory_).transform([&] { return static_cast<std::uint64_t>(status.st_size); });
 }
 
 std::filesystem::path unused_file_name(const std::filesystem::path& directory, std::string_view prefix) {
@@ -134,4 +135,4 @@ std::filesystem::path unused_file_name(const std::filesystem::path& directory, s
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -11,7 +11,7 @@
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// A function that calls the given visitor for each row of a database, table by table.
 using row_source = std::function<result<void>(const database_reader::row_visitor&)>;
@@ -63,4 +63,4 @@ class database_file {
 /// Returns an unused path in `directory`, such as "damaged-1.mdb".
 [[nodiscard]] std::filesystem::path unused_file_name(const std::filesystem::path& directory, std::string_view prefix);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 
 #include "muster/base/codec.hpp"
 
-namespace muster::os::database_format {
+namespace muster::grid::replication::database_format {
 namespace {
 
 constexpr std::string_view magic = "muster registry";
@@ -62,4 +62,4 @@ std::optional<rows_table_name> parse_rows_table(std::string_view name) {
   return out;
 }
 
-}  // namespace muster::os::database_format
+}  // namespace muster::grid::replication::database_format

@@ -14,7 +14,7 @@
 ///   - `format`: the text "muster registry" and the format's `version` (a varint)
 ///   - `generation` (u64): the number that selects the current `rows-…` tables (see below)
 ///   - `digest` (u64): the sum of the checksums of the current rows, which also shows if one has vanished
-///   - `state`: the `replication::durable_meta`, written with each commit; the store does not interpret it
+///   - `state`: the `grid::replication::durable_meta`, written with each commit; the store does not interpret it
 ///   - `home`: the inode number and creation time of the original database file. A copy, such as a restored backup,
 ///     is recognized because its own values differ. `lmdb_store::commit_and_adopt` makes a copy the new original.
 ///   - `instance`: the IceGrid instance name with which the replica last started; may be missing
@@ -27,7 +27,7 @@
 ///
 /// LMDB keys have the machine's byte order, because LMDB's files depend on the machine anyway. Integers in values are
 /// little-endian.
-namespace muster::os::database_format {
+namespace muster::grid::replication::database_format {
 
 /// Increased when a release of Muster writes something that the previous release cannot read.
 inline constexpr std::uint64_t version = 2;
@@ -62,4 +62,4 @@ struct rows_table_name {
 /// The parts of a table's name, or nothing if the table does not hold rows.
 [[nodiscard]] std::optional<rows_table_name> parse_rows_table(std::string_view name);
 
-}  // namespace muster::os::database_format
+}  // namespace muster::grid::replication::database_format

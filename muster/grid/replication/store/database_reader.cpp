@@ -7,7 +7,7 @@
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 using page_record = lmdb::page_reader::record;
@@ -22,7 +22,7 @@ std::uint64_t format_in(byte_view stored) {
   // Trust the checksum over the version number. If the checksum is that of the current format's record, any other
   // version number is corrupt, and does not mean a later format.
   const auto sealed = lmdb::sealed_value::split(stored);
-  const auto own = replication::named_checksum(database_format::format_key, database_format::encode_format());
+  const auto own = named_checksum(database_format::format_key, database_format::encode_format());
   if (sealed && sealed->checksum == own) return database_format::version;
   return database_format::decode_format(stored).value_or(0);
 }
@@ -85,7 +85,7 @@ result<void> database_reader::read_meta(const lmdb::tree& table) {
   if (format_ == 1 && !meta_.contains(database_format::digest_key)) return outcome;
   for (auto& [name, stored] : std::exchange(meta_, {})) {
     const auto sealed = lmdb::sealed_value::split(stored);
-    if (sealed && sealed->checksum == replication::named_checksum(name, sealed->content)) {
+    if (sealed && sealed->checksum == named_checksum(name, sealed->content)) {
       stored.resize(sealed->content.size());
       meta_.emplace(name, std::move(stored));
     } else if (outcome && format_ != 0) {
@@ -119,7 +119,7 @@ std::optional<byte_view> database_reader::find_meta(std::string_view name) const
 
 bool database_reader::is_copy() const {
   const auto original = find_meta(database_format::original_file_key);
-  return original && !std::ranges::equal(*original, file_identity(pages_.file()));
+  return original && !std::ranges::equal(*original, os::file_identity(pages_.file()));
 }
 
 std::vector<std::string> database_reader::foreign_tables() const {
@@ -164,7 +164,7 @@ result<void> database_reader::read_rows(const row_visitor& visit) {
       sum += row.checksum;
       return visit(table, key, row.content);
     };
-    if (auto read = read_numbered(name, std::bind_front(replication::row_checksum, number), add); !read) return read;
+    if (auto read = read_numbered(name, std::bind_front(row_checksum, number), add); !read) return read;
   }
   if (digest_ && sum != *digest_) return damage("a row is missing or outdated");
   // In a database without checksums, fail if a page that was read is marked as free, because its rows may be stale.
@@ -178,11 +178,11 @@ result<void> database_reader::read_log(const change_visitor& visit) {
   result<void> gap;
   const auto read = read_numbered(
       database_format::log_table,
-      [](std::uint64_t key, byte_view change) { return change_checksum(replication::serial{key}, change); },
+      [](std::uint64_t key, byte_view change) { return change_checksum(serial{key}, change); },
       [&](std::uint64_t key, const lmdb::sealed_value& entry) {
         if (last && key != *last + 1) gap = damage(fmt::format("its log jumps from change {} to {}", *last, key));
         last = key;
-        return visit(replication::serial{key}, entry.content);
+        return visit(serial{key}, entry.content);
       });
   return read ? gap : read;
 }
@@ -198,12 +198,12 @@ result<void> database_reader::check_spare_pages() {
   return checked ? checked : damage(checked.error().message);
 }
 
-result<void> database_reader::read_all(replication::load_visitor& visitor) {
+result<void> database_reader::read_all(load_visitor& visitor) {
   const auto state = find_meta(database_format::state_key);
   return front_.and_then([&] { return state ? visitor.meta(*state) : result<void>{}; })
-      .and_then([&] { return read_rows(std::bind_front(&replication::load_visitor::row, &visitor)); })
-      .and_then([&] { return read_log(std::bind_front(&replication::load_visitor::log, &visitor)); })
+      .and_then([&] { return read_rows(std::bind_front(&load_visitor::row, &visitor)); })
+      .and_then([&] { return read_log(std::bind_front(&load_visitor::log, &visitor)); })
       .and_then([&] { return check_spare_pages(); });
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -13,7 +13,7 @@
 #include "muster/grid/replication/store.hpp"
 #include "muster/grid/replication/store/page_reader.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// Reads a replica's database in any released format (database_format.hpp), and checks all that it reads. It never
 /// passes on a record with a wrong checksum. Errors about corruption have the code `corrupt`, and name the file.
@@ -22,7 +22,7 @@ namespace muster::os {
 class database_reader {
  public:
   using row_visitor = std::function<result<void>(std::uint8_t table, std::uint64_t key, byte_view value)>;
-  using change_visitor = std::function<result<void>(replication::serial number, byte_view change)>;
+  using change_visitor = std::function<result<void>(serial number, byte_view change)>;
 
   /// Opens the database, and reads its list of tables and its table `meta`. Accepts any LMDB file whose last commit is
   /// known; `check_metadata` reports corrupt metadata or an unsupported format.
@@ -51,7 +51,7 @@ class database_reader {
   /// after `read_rows` and `read_log`.
   [[nodiscard]] result<void> check_spare_pages();
   /// Passes the metadata, the rows and the log to `visitor`, and then checks the pages that hold no live data.
-  [[nodiscard]] result<void> read_all(replication::load_visitor& visitor);
+  [[nodiscard]] result<void> read_all(load_visitor& visitor);
 
   [[nodiscard]] const std::map<std::string, lmdb::tree>& tables() const noexcept { return tables_; }
   /// The names of the tables that other programs have added.
@@ -85,4 +85,4 @@ class database_reader {
 /// Returns the error for a corrupt file. `clause` gives the detail, such as "page 7 is unreadable".
 [[nodiscard]] std::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -5,7 +5,7 @@
 #include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 using meta_records = std::map<std::string, bytes, std::less<>>;
@@ -16,7 +16,7 @@ result<std::uint64_t> copy_content(database_reader& source, const intact_part& p
   auto outcome = digest ? target.select(database_format::log_table, MDB_INTEGERKEY) : fail(digest.error());
   if (!outcome) return fail(std::move(outcome).error());
   auto wanted = part.log_from;
-  const auto read = source.read_log([&](replication::serial number, byte_view change) {
+  const auto read = source.read_log([&](serial number, byte_view change) {
     if (number != wanted) return result<void>{};
     wanted = next(number);
     std::uint64_t key = number.value();
@@ -42,8 +42,8 @@ void set_own_records(meta_records& meta, std::uint64_t digest) {
 result<intact_part> find_sound_part(database_reader& source) {
   if (auto rows = source.read_rows([](auto&&...) { return result<void>{}; }); !rows) return fail(rows.error());
   intact_part out;
-  replication::serial log_end;
-  auto rest = source.read_log([&](replication::serial number, byte_view) {
+  serial log_end;
+  auto rest = source.read_log([&](serial number, byte_view) {
     if (number != log_end) out.log_from = number;
     log_end = next(number);
     return result<void>{};
@@ -51,7 +51,7 @@ result<intact_part> find_sound_part(database_reader& source) {
   if (rest) rest = source.check_spare_pages();
   if (rest) return out;
   if (rest.error().code != errc::corrupt) return fail(rest.error());
-  const auto meta = replication::decode_meta(source.find_meta(database_format::state_key).value_or(byte_view{}));
+  const auto meta = decode_meta(source.find_meta(database_format::state_key).value_or(byte_view{}));
   if (!meta) return fail(rest.error());
   if (log_end != next(meta->history.last)) out.log_from = next(meta->history.last);
   if (out.log_from > next(meta->history.acknowledged)) return fail(rest.error());
@@ -99,4 +99,4 @@ result<void> write_empty_database(const std::filesystem::path& directory, const 
       .transform([](std::uint64_t) {});
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

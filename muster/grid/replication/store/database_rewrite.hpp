@@ -8,12 +8,12 @@
 #include "muster/grid/replication/store/database_reader.hpp"
 
 /// Functions that write a whole `data.mdb` anew, each atomically (see `database_file`).
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// The usable part of a database whose rows and `meta` are intact.
 struct intact_part {
   /// The log is intact from this serial on. That part includes every change that may be unacknowledged.
-  replication::serial log_from;
+  serial log_from;
   /// The corruption found in data that the replica does not need: old log entries or unused pages. A copy of the
   /// database leaves that data out.
   std::optional<error> harmless_damage;
@@ -36,4 +36,4 @@ struct intact_part {
 [[nodiscard]] result<void> write_empty_database(const std::filesystem::path& directory, const bytes& state,
                                                 const std::filesystem::path& kept_as);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

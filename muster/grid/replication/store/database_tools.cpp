@@ -17,7 +17,7 @@
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 /// LMDB's two meta pages at the start of the file. One of them points to the current commit.
@@ -62,7 +62,7 @@ result<held_database> hold_database(const std::filesystem::path& directory) {
 result<held_database> hold_content(const std::filesystem::path& directory) {
   auto held = hold_database(directory);
   if (!held) return held;
-  const auto meta = replication::decode_meta(held->reader->find_meta(database_format::state_key).value_or(byte_view{}));
+  const auto meta = decode_meta(held->reader->find_meta(database_format::state_key).value_or(byte_view{}));
   if (!meta || !meta->lost) return held;
   return fail(errc::corrupt,
               "the database in '{}' was corrupt, and its replica has not recovered the data yet; use another replica's "
@@ -91,17 +91,17 @@ result<void> check_empty(const std::filesystem::path& directory, std::string_vie
 
 result<void> make_target_directory(const std::filesystem::path& directory) {
   // Sync the parent through "..", because `parent_path` returns the directory itself if the path ends with a slash.
-  if (::mkdir(directory.c_str(), directory_mode) == 0) return sync_directory(directory / "..");
+  if (::mkdir(directory.c_str(), os::directory_mode) == 0) return os::sync_directory(directory / "..");
   if (errno == EEXIST) return {};
   return fail(errc::invalid_argument, "cannot create the directory '{}': {}", directory.string(),
-              system_message(errno));
+              os::system_message(errno));
 }
 
 /// Copies the revocation list. It is stored outside the database, but a grid that is restored on new machines needs it.
 result<void> copy_revocations(const std::filesystem::path& from, const std::filesystem::path& to) {
   constexpr std::size_t bytes_max = std::size_t{1} << 20U;
-  const auto content = read_file(from / revocations_file, bytes_max);
-  if (content) return save_file(to / revocations_file, *content);
+  const auto content = os::read_file(from / revocations_file, bytes_max);
+  if (content) return os::save_file(to / revocations_file, *content);
   return content.error().code == errc::not_found ? result<void>{} : fail(content.error());
 }
 
@@ -137,7 +137,7 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   out.pages_free = database.pages().free_pages();
   out.pages_lost = header.last_page + 1 - std::min(header.last_page + 1, out.pages_used + out.pages_free);
   // Corruption is ignored here; `check_database` reports it.
-  static_cast<void>(database.read_log([&](replication::serial number, byte_view) {
+  static_cast<void>(database.read_log([&](serial number, byte_view) {
     if (out.log_first == 0) out.log_first = number.value();
     out.log_last = number.value();
     return result<void>{};
@@ -150,18 +150,18 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   return out;
 }
 
-result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor) {
+result<void> visit_database(const std::filesystem::path& directory, load_visitor& visitor) {
   auto held = hold_content(directory);
   return held ? held->reader->read_all(visitor) : fail(std::move(held).error());
 }
 
-result<database_report> check_database(const std::filesystem::path& directory, replication::load_visitor& visitor) {
+result<database_report> check_database(const std::filesystem::path& directory, load_visitor& visitor) {
   return visit_database(directory, visitor).and_then([&] { return measure_database(directory); });
 }
 
-result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder) {
+result<os::file_descriptor> claim_backup_folder(const std::filesystem::path& folder) {
   if (auto made = make_target_directory(folder); !made) return fail(std::move(made).error());
-  file_descriptor lock{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  os::file_descriptor lock{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return fail(errc::locked, "another backup is being written to '{}'", folder.string());
   }
@@ -211,4 +211,4 @@ void set_owner_of_files(const file_owner& owner, const std::filesystem::path& di
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -16,7 +16,7 @@
 /// The functions behind the `muster db` commands. They may read a database while a replica in another process writes
 /// to it, because LMDB's readers and its writer do not wait for each other. No function changes the database that it
 /// reads. But the file may grow during a read, because the replica cannot reuse freed pages until the read ends.
-namespace muster::os {
+namespace muster::grid::replication {
 
 struct table_statistics {
   std::string name;
@@ -46,16 +46,15 @@ struct database_report {
 [[nodiscard]] result<database_report> measure_database(const std::filesystem::path& directory);
 
 /// Checks every page and checksum, and passes every record to `visitor` for further checks.
-[[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory,
-                                                     replication::load_visitor& visitor);
+[[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory, load_visitor& visitor);
 
 /// Passes one consistent state of the database to `visitor`.
-[[nodiscard]] result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor);
+[[nodiscard]] result<void> visit_database(const std::filesystem::path& directory, load_visitor& visitor);
 
 inline constexpr const char* revocations_file = "revocations";
 
 /// Creates the directory if necessary, and locks it until the result is destroyed. Fails unless the directory is empty.
-[[nodiscard]] result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder);
+[[nodiscard]] result<os::file_descriptor> claim_backup_folder(const std::filesystem::path& folder);
 
 /// Called when a backup or a restore skips corrupt data that the replica does not need.
 using damage_report = std::function<void(const error&)>;
@@ -89,4 +88,4 @@ void set_owner(const file_owner& owner, const std::filesystem::path& directory);
 /// Like `set_owner`, but leaves the owner of the directory itself unchanged.
 void set_owner_of_files(const file_owner& owner, const std::filesystem::path& directory);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

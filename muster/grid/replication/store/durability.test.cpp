@@ -20,7 +20,7 @@
 #include "tests/support/scratch_directory.hpp"
 #include "tests/support/store_content.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 using tests::child_process;
@@ -127,7 +127,7 @@ void cut_at_every_event(std::uint64_t seed_factor) {
     const std::uint64_t acknowledged = last_acknowledged(writer.read_all_lines());
     const int wait_status = writer.wait();
     expect_intact(disk.surviving_data(), acknowledged, "cut before event " + std::to_string(cut_event));
-    if (testing::Test::HasFatalFailure()) return;
+    if (::testing::Test::HasFatalFailure()) return;
     if (WIFEXITED(wait_status)) {
       ASSERT_EQ(WEXITSTATUS(wait_status), 0);
       break;
@@ -320,4 +320,4 @@ TEST(a_failing_disk, stops_all_writes_and_leaves_the_database_intact) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::replication

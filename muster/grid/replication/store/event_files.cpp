@@ -12,7 +12,7 @@
 
 #include "muster/grid/replication/store/event_index.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 constexpr std::string_view event_file_prefix = "events-";
@@ -29,7 +29,7 @@ result<std::set<std::uint64_t>> event_file_numbers(const std::filesystem::path& 
     std::from_chars(name.data() + event_file_prefix.size(), name.data() + name.size(), number);
     if (name == event_file_name(number)) numbers.insert(number);
   }
-  if (failure) return storage_failure(failure.value(), fmt::format("cannot list '{}'", directory.string()));
+  if (failure) return os::storage_failure(failure.value(), fmt::format("cannot list '{}'", directory.string()));
   return numbers;
 }
 
@@ -75,16 +75,16 @@ result<void> event_file_writer::open_newest() {
   }
   path_ = directory_ / event_file_name(file_number_);
   file_ = {};
-  file_ = file_descriptor{::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, file_mode)};
+  file_ = os::file_descriptor{::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, os::file_mode)};
   if (!file_) {
     const int errno_value = errno;
-    return storage_failure(errno_value, fmt::format("cannot open '{}'", path_.string()));
+    return os::storage_failure(errno_value, fmt::format("cannot open '{}'", path_.string()));
   }
   return ends_within_a_line(file_.get()) ? write("\n") : result<void>{};
 }
 
 result<void> event_file_writer::write(std::string_view text) {
-  auto written = write_all(file_.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, path_);
+  auto written = os::write_all(file_.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, path_);
   if (!written) file_ = {};
   return written;
 }
@@ -105,8 +105,8 @@ result<std::optional<std::string>> event_file_reader::next_line() {
   while (true) {
     if (auto line = read_line()) return line;
     if (const int errno_value = errno; file_.bad()) {
-      return storage_failure(errno_value,
-                             fmt::format("cannot read '{}'", (directory_ / event_file_name(file_number_)).string()));
+      return os::storage_failure(
+          errno_value, fmt::format("cannot read '{}'", (directory_ / event_file_name(file_number_)).string()));
     }
     const auto numbers = event_file_numbers(directory_);
     if (!numbers) return fail(numbers.error());
@@ -124,7 +124,7 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     const auto path = directory_ / event_file_name(*next);
     std::ifstream next_file{path};
     if (const int errno_value = errno; !next_file && errno_value != ENOENT) {
-      return storage_failure(errno_value, fmt::format("cannot open '{}'", path.string()));
+      return os::storage_failure(errno_value, fmt::format("cannot open '{}'", path.string()));
     }
     if (file_number_ != 0) missed_files_ += *next - file_number_ - (next_file ? 1U : 0U);
     use_file(*next, std::move(next_file));
@@ -198,4 +198,4 @@ std::optional<std::string> event_file_reader::read_line() {
   return std::exchange(partial_line_, {});
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

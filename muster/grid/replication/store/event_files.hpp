@@ -12,7 +12,7 @@
 
 /// The files of the event log: lines of text in `events-1.log`, `events-2.log` and so on. A file is never renamed, and
 /// no longer changes once a later one exists, so readers need no lock.
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// Appends to the newest event file of a directory, without syncing. Only the process that owns the directory may
 /// create a writer.
@@ -39,7 +39,7 @@ class event_file_writer {
   std::uint64_t file_bytes_max_;
   std::filesystem::path path_;
   std::uint64_t file_number_{0};
-  file_descriptor file_;
+  os::file_descriptor file_;
   std::uint64_t unindexed_bytes_{0};
 };
 
@@ -84,4 +84,4 @@ class event_file_reader {
   std::uint64_t missed_files_{0};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

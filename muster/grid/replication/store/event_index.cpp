@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 // The index is stored in an extended attribute, and on ext4 all attributes of a file must fit into 4 KiB.
@@ -110,4 +110,4 @@ void event_index::seek(std::uint64_t offset) {
   file_.seekg(static_cast<std::streamoff>(offset));
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// Whether `line` is a whole event with a time before `since`. Times are compared as text. Returns false for a corrupt
 /// line, so that a reader still sees it.
@@ -50,4 +50,4 @@ class event_index {
   bool can_store_{false};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

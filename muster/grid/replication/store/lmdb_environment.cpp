@@ -5,7 +5,7 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os::lmdb {
+namespace muster::grid::replication::lmdb {
 namespace {
 
 MDB_envinfo info_of(MDB_env* env) noexcept {
@@ -84,7 +84,7 @@ result<environment> environment::open(const std::filesystem::path& path, const o
   flags |= settings.read_only ? MDB_RDONLY : 0U;
   flags |= settings.without_lock_file ? MDB_NOLOCK : 0U;
   flags |= settings.single_file ? MDB_NOSUBDIR : 0U;
-  if (const int status = mdb_env_open(handle, path.c_str(), flags, file_mode); status != 0) {
+  if (const int status = mdb_env_open(handle, path.c_str(), flags, os::file_mode); status != 0) {
     return failure(status, describe());
   }
   if (!settings.without_lock_file) out.clear_stale_readers();
@@ -168,4 +168,4 @@ int environment::count_free_pages(MDB_txn* txn, std::uint64_t& out) {
   return status == MDB_NOTFOUND ? 0 : status;
 }
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

@@ -15,7 +15,7 @@
 /// RAII wrappers for LMDB's handles. An `int` result is LMDB's own status (0 is success), unless a comment says
 /// otherwise. The store needs that status to recognize MDB_MAP_FULL: unlike a full disk, it can be cured by enlarging
 /// LMDB's memory map.
-namespace muster::os::lmdb {
+namespace muster::grid::replication::lmdb {
 
 /// The error code for an LMDB status.
 [[nodiscard]] errc code_of(int status) noexcept;
@@ -125,4 +125,4 @@ class environment {
   std::unique_ptr<MDB_env, closer> env_;
 };
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

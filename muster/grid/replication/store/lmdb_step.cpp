@@ -12,7 +12,7 @@
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"
 
-namespace muster::os::lmdb {
+namespace muster::grid::replication::lmdb {
 namespace {
 
 namespace format = database_format;
@@ -116,8 +116,8 @@ int erase_oldest(MDB_txn* txn, Predicate should_erase) {
 
 }  // namespace
 
-int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
-               std::uint64_t& digest, std::map<std::uint8_t, std::uint64_t>* tree_pages) {
+int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<row_write>& rows, std::uint64_t& digest,
+               std::map<std::uint8_t, std::uint64_t>* tree_pages) {
   std::map<std::uint8_t, table_writer> tables;
   for (const auto& row : rows) {
     const auto [it, is_new] = tables.try_emplace(row.table);
@@ -127,7 +127,7 @@ int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replica
       }
     }
     if (const int status = it->second.subtract(row.key, digest); status != 0) return status;
-    const auto checksum = row.value ? replication::row_checksum(row.table, row.key, *row.value) : 0;
+    const auto checksum = row.value ? row_checksum(row.table, row.key, *row.value) : 0;
     digest += checksum;
     const int status = row.value ? it->second.put(row.key, {*row.value, checksum}) : it->second.erase(row.key);
     if (status != 0) return status;
@@ -153,7 +153,7 @@ int drop_rows_except(MDB_txn* txn, std::uint64_t generation) {
   return 0;
 }
 
-int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries) {
+int append_log(MDB_txn* txn, const std::vector<log_entry>& entries) {
   if (entries.empty()) return 0;
   table_writer log;
   if (const int status = log.open(txn, format::log_table); status != 0) return status;
@@ -164,12 +164,12 @@ int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries)
   return 0;
 }
 
-int trim_log(MDB_txn* txn, replication::serial below) {
+int trim_log(MDB_txn* txn, serial below) {
   if (below.value() == 0) return 0;
   return erase_oldest(txn, [below](std::uint64_t number, std::uint64_t) { return number < below.value(); });
 }
 
-int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial keep_from) {
+int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, serial keep_from) {
   std::uint64_t erased_bytes = 0;
   return erase_oldest(txn, [&](std::uint64_t number, std::uint64_t size) {
     if (erased_bytes >= bytes_to_free || number >= keep_from.value()) return false;
@@ -187,13 +187,12 @@ int clear_log(MDB_txn* txn) {
 int put_meta(MDB_txn* txn, std::string_view key, byte_view value) {
   MDB_dbi table = 0;
   if (const int status = mdb_dbi_open(txn, format::meta_table, MDB_CREATE, &table); status != 0) return status;
-  return sealed_value{value, replication::named_checksum(key, value)}.put(txn, table, value_of(key));
+  return sealed_value{value, named_checksum(key, value)}.put(txn, table, value_of(key));
 }
 
 std::uint64_t stored_bytes(std::uint64_t value_bytes) noexcept { return value_bytes + row_overhead_bytes; }
 
-std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page_bytes,
-                             std::uint64_t high_water_pages) noexcept {
+std::uint64_t estimate_pages(const commit& step, std::uint64_t page_bytes, std::uint64_t high_water_pages) noexcept {
   std::uint64_t pages = step_overhead_pages + step.meta.size() / page_bytes;
   std::uint64_t pages_copied = 0;
   std::uint64_t new_row_bytes = 0;
@@ -210,8 +209,7 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
   }
   // An ordinary commit copies each existing page at most once, so it cannot copy more pages than the database has. A
   // commit that stores a snapshot fills new tables, and may need more pages than that.
-  pages +=
-      step.operation == replication::commit::kind::changes ? std::min(pages_copied, high_water_pages) : pages_copied;
+  pages += step.operation == commit::kind::changes ? std::min(pages_copied, high_water_pages) : pages_copied;
   pages += 2 * new_row_bytes / page_bytes;  // doubled to allow for pages that are not full
   std::uint64_t log_bytes = 0;
   for (const auto& entry : step.log_append) {
@@ -221,8 +219,7 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
   return pages + 2 * log_bytes / page_bytes;
 }
 
-int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
-                        size_change& out) {
+int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vector<row_write>& rows, size_change& out) {
   out = {};
   std::set<std::pair<std::uint8_t, std::uint64_t>> measured_keys;
   for (const auto& row : rows) {
@@ -242,4 +239,4 @@ int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vecto
   return 0;
 }
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

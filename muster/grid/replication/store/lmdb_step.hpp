@@ -9,25 +9,25 @@
 #include "muster/base/bytes.hpp"
 #include "muster/grid/replication/store.hpp"
 
-/// The operations that make up a *step*, which is one `replication::commit` passed to the store. The functions that
-/// take a transaction return LMDB's status. If that is not 0, the caller must abort the transaction.
-namespace muster::os::lmdb {
+/// The operations that make up a *step*, which is one `grid::replication::commit` passed to the store. The functions
+/// that take a transaction return LMDB's status. If that is not 0, the caller must abort the transaction.
+namespace muster::grid::replication::lmdb {
 
 /// Writes and erases `rows`, in their order, in the tables of one generation. A *generation* is a numbered set of
 /// tables (database_format.hpp). One generation holds the current rows, and an incoming snapshot fills the next.
 /// `digest` is the digest of that generation, and is updated with each write. Unless `tree_pages` is null, it receives
 /// the number of pages of each changed table, keyed by table number.
-[[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
+[[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<row_write>& rows,
                              std::uint64_t& digest, std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
 /// Drops the row tables of all generations except `generation`.
 [[nodiscard]] int drop_rows_except(MDB_txn* txn, std::uint64_t generation);
 
-[[nodiscard]] int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries);
+[[nodiscard]] int append_log(MDB_txn* txn, const std::vector<log_entry>& entries);
 /// Erases the log entries whose serial is less than `below`.
-[[nodiscard]] int trim_log(MDB_txn* txn, replication::serial below);
+[[nodiscard]] int trim_log(MDB_txn* txn, serial below);
 /// Erases the oldest log entries until `bytes_to_free` are freed. Never erases entry `keep_from` or a later one.
-[[nodiscard]] int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial keep_from);
+[[nodiscard]] int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, serial keep_from);
 /// Empties the log table, or creates it if it is missing.
 [[nodiscard]] int clear_log(MDB_txn* txn);
 
@@ -40,7 +40,7 @@ inline constexpr std::uint64_t step_overhead_pages = 32;
 /// Rare page splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly.
 /// `high_water_pages` is the size of the database in pages. It limits the number of existing pages that the step may
 /// have to copy.
-[[nodiscard]] std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page_bytes,
+[[nodiscard]] std::uint64_t estimate_pages(const commit& step, std::uint64_t page_bytes,
                                            std::uint64_t high_water_pages) noexcept;
 
 /// A row's size in a table, including its key and LMDB's header.
@@ -51,7 +51,7 @@ struct size_change {
   std::uint64_t removed = 0;
 };
 /// Computes the `size_change` that writing `rows` would cause. Needs a read transaction.
-[[nodiscard]] int measure_size_change(MDB_txn* txn, std::uint64_t generation,
-                                      const std::vector<replication::row_write>& rows, size_change& out);
+[[nodiscard]] int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vector<row_write>& rows,
+                                      size_change& out);
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

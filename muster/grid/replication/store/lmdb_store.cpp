@@ -22,7 +22,7 @@
 #include "muster/grid/replication/store/network_file_system.hpp"
 #include "muster/os/clock.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 namespace format = database_format;
@@ -136,7 +136,7 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
 
 result<void> lmdb_store::record_identity(const database_reader& found) {
   if (!found.find_meta(format::original_file_key)) {
-    if (auto written = write_meta_record(format::original_file_key, file_identity(env_.file())); !written) {
+    if (auto written = write_meta_record(format::original_file_key, os::file_identity(env_.file())); !written) {
       return written;
     }
   }
@@ -145,7 +145,7 @@ result<void> lmdb_store::record_identity(const database_reader& found) {
   return name.empty() || is_recorded ? result<void>{} : write_meta_record(format::instance_key, name);
 }
 
-void lmdb_store::warn(event warning, std::string_view message) const {
+void lmdb_store::warn(muster::event warning, std::string_view message) const {
   if (options_.report) {
     options_.report(std::move(warning).with("database", directory_.string()).with("message", message));
   }
@@ -153,12 +153,13 @@ void lmdb_store::warn(event warning, std::string_view message) const {
 
 void lmdb_store::warn_if_shared_or_on_network(const std::vector<std::string>& foreign_tables) {
   if (!foreign_tables.empty()) {
-    warn(event{severity::warning, "database_shared"}.with("tables", fmt::format("{}", fmt::join(foreign_tables, ","))),
+    warn(muster::event{severity::warning, "database_shared"}.with("tables",
+                                                                  fmt::format("{}", fmt::join(foreign_tables, ","))),
          "another program, such as a stock icegridregistry, has put its tables into this database; muster ignores "
          "them, so the registry lacks the changes that were made with that program");
   }
   if (const auto message = network_warning(file_system_type(env_.file()))) {
-    warn(event{severity::warning, "database_on_network"}, *message);
+    warn(muster::event{severity::warning, "database_on_network"}, *message);
   }
 }
 
@@ -202,7 +203,7 @@ lmdb_store::~lmdb_store() = default;
 result<void> lmdb_store::reopen() {
   env_.close();
   ::malloc_trim(0);
-  auto env = lmdb::environment::open(directory_, {.map_bytes = std::max(options_.map_bytes, usage_.map_bytes),
+  auto env = lmdb::environment::open(directory_, {.map_bytes = std::max(options_.map_bytes, current_usage().map_bytes),
                                                   .tables_max = database_format::tables_max});
   if (!env) {
     has_failed_ = true;
@@ -222,14 +223,14 @@ result<void> lmdb_store::commit(replication::commit&& step) {
   }
   const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   if (env_.last_transaction() != own_last_transaction_) {
-    warn(event{severity::error, "database_shared"},
+    warn(muster::event{severity::error, "database_shared"},
          "another program writes to this database and may corrupt it; stop that program");
   }
   auto outcome = step.operation == step_kind::changes ? commit_changes(step) : commit_replacement(step);
   if (!has_failed_) own_last_transaction_ = env_.last_transaction();
   if (outcome) {
     {
-      const std::lock_guard lock{usage_mutex_};
+      const mutex_guard lock{usage_mutex_};
       ++usage_.commits;
     }
     refresh_usage(pages_needed);
@@ -285,7 +286,7 @@ int lmdb_store::try_commit_changes(const replication::commit& step, bool uses_re
   }
   if (status == 0) status = lmdb::put_meta(txn.get(), format::state_key, step.meta);
   if (status == 0 && is_adopting_) {
-    status = lmdb::put_meta(txn.get(), format::original_file_key, file_identity(env_.file()));
+    status = lmdb::put_meta(txn.get(), format::original_file_key, os::file_identity(env_.file()));
   }
   if (status == 0) status = txn.commit();
   if (status == 0) digest_ = digest;
@@ -505,7 +506,7 @@ result<void> lmdb_store::record_failure(int status) {
     return fail(errc::io_error, "the database in '{}' has failed: {}", directory_.string(), mdb_strerror(status));
   }
   {
-    const std::lock_guard lock{usage_mutex_};
+    const mutex_guard lock{usage_mutex_};
     ++usage_.commits_refused_as_full;
   }
   if (is_disk_full(status)) {
@@ -538,7 +539,7 @@ void lmdb_store::refresh_usage(std::uint64_t pages_written) {
   struct stat file_status{};
   storage_usage current;
   {
-    const std::lock_guard lock{usage_mutex_};
+    const mutex_guard lock{usage_mutex_};
     usage_.map_bytes = env_.map_bytes();
     usage_.map_limit_bytes = pages_limit_ * page_bytes_;
     usage_.reserved_bytes = std::min(pages_limit_, reserve_pages_ + lmdb::step_overhead_pages) * page_bytes_;
@@ -553,15 +554,15 @@ void lmdb_store::refresh_usage(std::uint64_t pages_written) {
 }
 
 storage_usage lmdb_store::current_usage() const {
-  const std::lock_guard lock{usage_mutex_};
+  const mutex_guard lock{usage_mutex_};
   return usage_;
 }
 
 // ------------------------------------------------------------------------------------------------------------- load
 
-result<void> lmdb_store::load(replication::load_visitor& visitor) {
+result<void> lmdb_store::load(load_visitor& visitor) {
   auto database = database_reader::open(directory_);
   return database ? database->read_all(visitor) : fail(std::move(database).error());
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -5,10 +5,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/base/mutex.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/store.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
@@ -16,7 +16,7 @@
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/storage_usage.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// The durable store of a replica, in LMDB. A *step* is one call of `commit`. database_format.hpp describes the file.
 ///
@@ -36,7 +36,7 @@ namespace muster::os {
 ///
 /// Only one thread, the replica's strand, may call the store; `current_usage` is the exception. A process may have only
 /// one open store per file.
-class lmdb_store final : public replication::store {
+class lmdb_store final : public store {
  public:
   struct options {
     std::uint64_t map_bytes = std::uint64_t{100} << 20U;
@@ -46,7 +46,7 @@ class lmdb_store final : public replication::store {
     std::uint64_t reserve_bytes = 0;
     unsigned warn_percent = 80;  ///< the first warning comes when the map (at its limit) or the disk is this full
     /// Receives warnings. Called on the thread that commits.
-    std::function<void(const event&)> report{};
+    std::function<void(const muster::event&)> report{};
     /// The IceGrid instance name to record in the database. An empty name is not recorded.
     std::string instance_name{};
   };
@@ -66,7 +66,7 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] result<void> commit_and_adopt(replication::commit&& step);
 
   [[nodiscard]] result<void> commit(replication::commit&& step) override;
-  [[nodiscard]] result<void> load(replication::load_visitor& visitor) override;
+  [[nodiscard]] result<void> load(load_visitor& visitor) override;
   [[nodiscard]] std::optional<std::uint64_t> digest() const override { return digest_; }
 
   /// How full the map and the disk were at a recent commit. May be called from any thread.
@@ -101,7 +101,7 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] result<void> write_meta_record(std::string_view name, byte_view value);
   /// Warns if another program has put its own tables into the database, or if the file is on a network file system.
   void warn_if_shared_or_on_network(const std::vector<std::string>& foreign_tables);
-  void warn(event warning, std::string_view message) const;
+  void warn(muster::event warning, std::string_view message) const;
 
   // In the functions below, `pages_needed` is an estimate for one commit, and `pages_end` is a position in pages from
   // the start of the file.
@@ -150,8 +150,8 @@ class lmdb_store final : public replication::store {
   instant next_measurement_{};
   std::uint64_t pages_unmeasured_ = 0;  ///< an estimate of the pages written since the usage was last measured
   std::uint64_t free_pages_ = 0;        ///< the free pages when the usage was last measured
-  mutable std::mutex usage_mutex_;
-  storage_usage usage_;
+  mutable checked_mutex usage_mutex_;
+  storage_usage usage_ MUSTER_GUARDED_BY(usage_mutex_);
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

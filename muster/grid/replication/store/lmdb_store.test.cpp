@@ -19,14 +19,9 @@
 #include "tests/support/scratch_directory.hpp"
 #include "tests/support/store_content.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
-using replication::commit;
-using replication::log_entry;
-using replication::row_write;
-using replication::serial;
-using replication::shared_bytes;
 using tests::content_reader;
 using tests::scratch_directory;
 using tests::store_content;
@@ -369,8 +364,8 @@ TEST(lmdb_store, refuses_a_replacement_that_does_not_fit_and_keeps_the_old_conte
 
 TEST(lmdb_store, warns_before_it_refuses_even_if_a_small_map_fills_quickly) {
   for (const std::uint64_t limit : {mebibyte, 3 * mebibyte, 12 * mebibyte}) {
-    std::vector<event> warnings;
-    database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = limit, .report = [&](const event& warning) {
+    std::vector<muster::event> warnings;
+    database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = limit, .report = [&](const muster::event& warning) {
                    if (warning.fields.at(1).value == "map") warnings.push_back(warning);  // skip disk warnings
                  }}};
     std::uint64_t number = 0;
@@ -385,8 +380,8 @@ TEST(lmdb_store, warns_before_it_refuses_even_if_a_small_map_fills_quickly) {
 }
 
 TEST(lmdb_store, warns_once_at_each_threshold) {
-  std::vector<event> warnings;
-  storage_watch watch{"db", /*warn_percent=*/80, [&](const event& warning) { warnings.push_back(warning); }};
+  std::vector<muster::event> warnings;
+  storage_watch watch{"db", /*warn_percent=*/80, [&](const muster::event& warning) { warnings.push_back(warning); }};
   storage_usage usage;
   usage.map_limit_bytes = 1000;
   usage.disk_free_bytes = 1'000'000;
@@ -578,13 +573,13 @@ TEST(a_database_in_format_1, is_unchanged_by_a_failed_conversion_and_is_converte
   const scratch_directory scratch;
   const auto expected = write_database_in_format_1(scratch.path());
   const auto directory = data_directory::acquire(scratch.path()).value();
-  const auto before = read_file(directory.database_file(), mebibyte).value();
+  const auto before = os::read_file(directory.database_file(), mebibyte).value();
   std::filesystem::create_directory(scratch.path() / database_file::unfinished_name);
   const auto refused = lmdb_store::open(directory, {});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::io_error);
   EXPECT_NE(refused.error().message.find("and is unchanged"), std::string::npos);
-  EXPECT_EQ(read_file(directory.database_file(), mebibyte).value(), before);
+  EXPECT_EQ(os::read_file(directory.database_file(), mebibyte).value(), before);
   std::filesystem::remove(scratch.path() / database_file::unfinished_name);
   ASSERT_TRUE(lmdb_store::open(directory, {}));
   content_reader reader;
@@ -593,4 +588,4 @@ TEST(a_database_in_format_1, is_unchanged_by_a_failed_conversion_and_is_converte
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 std::uint32_t file_system_type(int fd) noexcept {
   struct statfs status{};
@@ -29,4 +29,4 @@ std::optional<std::string> network_warning(std::uint32_t type) {
   return std::nullopt;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// The type of an open file's file system, as statfs(2) reports it; 0 if it is unknown.
 [[nodiscard]] std::uint32_t file_system_type(int fd) noexcept;
@@ -12,4 +12,4 @@ namespace muster::os {
 /// If `type` is a network file system, returns a warning that LMDB is not reliable there. Otherwise returns nothing.
 [[nodiscard]] std::optional<std::string> network_warning(std::uint32_t type);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -7,11 +7,11 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 TEST(network_file_system, is_distinguished_from_a_local_one) {
-  const file_descriptor proc{::open("/proc", O_RDONLY | O_CLOEXEC)};
+  const os::file_descriptor proc{::open("/proc", O_RDONLY | O_CLOEXEC)};
   EXPECT_EQ(file_system_type(proc.get()), std::uint32_t{PROC_SUPER_MAGIC});
   EXPECT_THAT(network_warning(NFS_SUPER_MAGIC).value(), ::testing::HasSubstr("(NFS), where LMDB's locks"));
   EXPECT_THAT(network_warning(SMB2_SUPER_MAGIC).value(), ::testing::HasSubstr("(SMB)"));
@@ -20,4 +20,4 @@ TEST(network_file_system, is_distinguished_from_a_local_one) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::replication

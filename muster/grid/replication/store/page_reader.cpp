@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cstring>
 
-namespace muster::os::lmdb {
+namespace muster::grid::replication::lmdb {
 namespace {
 
 static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9, "another version may have another format");
@@ -66,7 +66,7 @@ bool page_reader::read_exactly(std::uint64_t offset, std::span<std::uint8_t> out
   while (reads_ && !out.empty()) {
     const ssize_t count = ::pread(file_.get(), out.data(), out.size(), static_cast<off_t>(offset));
     if (count < 0 && errno == EINTR) continue;
-    if (count < 0) reads_ = fail(errc::io_error, "cannot read '{}': {}", path_.native(), system_message(errno));
+    if (count < 0) reads_ = fail(errc::io_error, "cannot read '{}': {}", path_.native(), os::system_message(errno));
     if (count <= 0) return false;
     offset += static_cast<std::uint64_t>(count);
     out = out.subspan(static_cast<std::size_t>(count));
@@ -268,16 +268,18 @@ result<page_reader> page_reader::open(const std::filesystem::path& file) {
 
 result<void> page_reader::read_headers(const std::filesystem::path& file) {
   path_ = file;
-  file_ = file_descriptor{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
+  file_ = os::file_descriptor{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!file_) {
     const auto code = errno == ENOENT ? errc::not_found : errno == EACCES ? errc::permission_denied : errc::io_error;
-    return fail(code, "cannot open '{}': {}", file.string(), system_message(errno));
+    return fail(code, "cannot open '{}': {}", file.string(), os::system_message(errno));
   }
   const auto first = read_commit_header(/*offset=*/0);
   const auto second = first ? read_commit_header(first->free_list.page_bytes) : std::nullopt;
   if (!reads_) return reads_;
   struct stat status{};
-  if (::fstat(file_.get(), &status) != 0) return storage_failure(errno, fmt::format("cannot read '{}'", file.string()));
+  if (::fstat(file_.get(), &status) != 0) {
+    return os::storage_failure(errno, fmt::format("cannot read '{}'", file.string()));
+  }
   file_bytes_ = static_cast<std::uint64_t>(status.st_size);
   if (file_bytes_ == 0) return fail(errc::corrupt, "it is empty");
   if (!second || second->free_list.page_bytes != first->free_list.page_bytes) {
@@ -355,4 +357,4 @@ result<void> page_reader::check_free_list() const {
   return fail(errc::corrupt, "page {} is both used and free", *met_free_page_);
 }
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

@@ -10,7 +10,7 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-namespace muster::os::lmdb {
+namespace muster::grid::replication::lmdb {
 
 /// LMDB's on-disk description of one B-tree.
 struct tree {
@@ -91,7 +91,7 @@ class page_reader {
   void adopt_hidden_commit();
 
   std::filesystem::path path_;
-  file_descriptor file_;
+  os::file_descriptor file_;
   result<void> reads_;
   std::uint64_t file_bytes_{0};
   commit_header header_{};
@@ -104,4 +104,4 @@ class page_reader {
   std::optional<std::uint64_t> met_free_page_;
 };
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

@@ -10,12 +10,12 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 /// Whether another process has locked this byte of LMDB's lock file. Each process that opens the database locks byte 0,
 /// and each reader also locks the byte whose offset is its process id.
-bool is_byte_locked(const file_descriptor& file, off_t offset) {
+bool is_byte_locked(const os::file_descriptor& file, off_t offset) {
   struct flock range{};
   range.l_type = F_WRLCK;
   range.l_start = offset;
@@ -26,7 +26,7 @@ bool is_byte_locked(const file_descriptor& file, off_t offset) {
 result<void> continue_in_child() {
   const pid_t child = ::fork();
   if (child < 0) {
-    return fail(errc::unavailable, "cannot create a process to read the database: {}", system_message(errno));
+    return fail(errc::unavailable, "cannot create a process to read the database: {}", os::system_message(errno));
   }
   if (child == 0) {
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -41,7 +41,7 @@ result<void> continue_in_child() {
 
 result<void> become_reader(const std::filesystem::path& directory) {
   const auto name = directory / "lock.mdb";
-  const file_descriptor lock_file{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
+  const os::file_descriptor lock_file{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!lock_file) return {};
   // Fail if a replica is running and the lock file is not writable. On a read-only mount LMDB would read without
   // registering as a reader, so the replica could overwrite the pages that this process is reading.
@@ -49,7 +49,7 @@ result<void> become_reader(const std::filesystem::path& directory) {
     return fail(errc::permission_denied,
                 "cannot write '{}' ({}), which is required to read the database of a running replica; run as the "
                 "replica's user, on a writable mount",
-                name.string(), system_message(errno));
+                name.string(), os::system_message(errno));
   }
   // LMDB identifies readers by process id, so fork until no other reader has this process's id. Also avoid id 1: a
   // replica that starts later in another container may have that id. If the id still clashes after the last attempt,
@@ -61,4 +61,4 @@ result<void> become_reader(const std::filesystem::path& directory) {
   return {};
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

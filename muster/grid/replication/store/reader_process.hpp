@@ -4,7 +4,7 @@
 
 #include "muster/base/result.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// Prepares this process to read an LMDB database that a registry replica in another container may be using.
 ///
@@ -15,4 +15,4 @@ namespace muster::os {
 /// Fails with `permission_denied` if a replica is running and this process may not write to LMDB's lock file.
 [[nodiscard]] result<void> become_reader(const std::filesystem::path& directory);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -9,7 +9,7 @@
 
 #include "muster/base/bytes.hpp"
 
-namespace muster::os::lmdb {
+namespace muster::grid::replication::lmdb {
 
 /// A value as it is stored: its content, followed by a checksum as a little-endian u64.
 struct sealed_value {
@@ -43,4 +43,4 @@ struct sealed_value {
   }
 };
 
-}  // namespace muster::os::lmdb
+}  // namespace muster::grid::replication::lmdb

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 /// The usage must fall more than this many percentage points below a threshold before the threshold is reported again.
@@ -11,7 +11,8 @@ constexpr unsigned hysteresis_percent = 5;
 
 }  // namespace
 
-storage_watch::storage_watch(std::string database, unsigned warn_percent, std::function<void(const event&)> report)
+storage_watch::storage_watch(std::string database, unsigned warn_percent,
+                             std::function<void(const muster::event&)> report)
     : database_{std::move(database)},
       thresholds_{warn_percent, std::max(warn_percent, 90U), std::max(warn_percent, 95U)},
       report_{std::move(report)} {}
@@ -34,7 +35,7 @@ void storage_watch::update(gauge& resource, std::uint64_t used, std::uint64_t li
               ? "the database is nearing its size limit, at which changes are rejected; raise "
                 "Muster.Registry.LMDB.MapSizeMax and restart the replica"
               : "the database's disk is filling up, and changes are rejected once it is full; free some space";
-      report_(event{severity::warning, "storage_filling"}
+      report_(muster::event{severity::warning, "storage_filling"}
                   .with("database", database_)
                   .with("limit", resource.name)
                   .with("used_percent", percent)
@@ -50,4 +51,4 @@ void storage_watch::update(gauge& resource, std::uint64_t used, std::uint64_t li
   }
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

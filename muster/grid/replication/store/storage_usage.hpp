@@ -8,7 +8,7 @@
 
 #include "muster/base/event.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// How full a database and its disk are. The *map* is LMDB's memory map, whose size limits the database.
 struct storage_usage {
@@ -27,7 +27,7 @@ struct storage_usage {
 /// free space. A threshold is reported again only after the usage has fallen well below it.
 class storage_watch {
  public:
-  storage_watch(std::string database, unsigned warn_percent, std::function<void(const event&)> report);
+  storage_watch(std::string database, unsigned warn_percent, std::function<void(const muster::event&)> report);
 
   void update(const storage_usage& usage);
 
@@ -40,9 +40,9 @@ class storage_watch {
 
   std::string database_;
   std::array<unsigned, 3> thresholds_;
-  std::function<void(const event&)> report_;
+  std::function<void(const muster::event&)> report_;
   gauge map_{"map"};
   gauge disk_{"disk"};
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

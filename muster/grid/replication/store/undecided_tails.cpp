@@ -8,7 +8,7 @@
 
 #include "muster/os/file.hpp"
 
-namespace muster::os {
+namespace muster::grid::replication {
 namespace {
 
 std::filesystem::path undecided_mark_of(const std::filesystem::path& tail) {
@@ -17,7 +17,7 @@ std::filesystem::path undecided_mark_of(const std::filesystem::path& tail) {
 
 }  // namespace
 
-result<void> mark_undecided(const std::filesystem::path& tail) { return save_file(undecided_mark_of(tail), {}); }
+result<void> mark_undecided(const std::filesystem::path& tail) { return os::save_file(undecided_mark_of(tail), {}); }
 
 result<bool> mark_decided(const std::filesystem::path& tail) {
   std::error_code failure;
@@ -29,7 +29,7 @@ result<bool> mark_decided(const std::filesystem::path& tail) {
 
 result<std::set<std::uint64_t>> read_applied(const std::filesystem::path& tail) {
   constexpr std::size_t mark_bytes_max = std::size_t{1} << 28U;
-  const auto content = read_file(undecided_mark_of(tail), mark_bytes_max);
+  const auto content = os::read_file(undecided_mark_of(tail), mark_bytes_max);
   if (!content && content.error().code != errc::not_found) return fail(content.error());
   std::istringstream lines{content ? std::string{content->begin(), content->end()} : ""};
   using number_reader = std::istream_iterator<std::uint64_t>;
@@ -42,7 +42,7 @@ result<void> note_applied(const std::filesystem::path& tail, const std::set<std:
   const auto mark = undecided_mark_of(tail);
   if (std::error_code failure; !std::filesystem::exists(mark, failure)) return {};
   const auto lines = fmt::format("{}\n", fmt::join(numbers, "\n"));
-  return save_file(mark, bytes{lines.begin(), lines.end()});
+  return os::save_file(mark, bytes{lines.begin(), lines.end()});
 }
 
 result<std::vector<std::string>> find_undecided_tails(const std::filesystem::path& directory) {
@@ -59,4 +59,4 @@ result<std::vector<std::string>> find_undecided_tails(const std::filesystem::pat
   return out;
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

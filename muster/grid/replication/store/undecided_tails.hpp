@@ -11,7 +11,7 @@
 /// A saved tail (diverged_tail.hpp) is *undecided* until an operator applies or discards its changes. A marker file
 /// beside it, named like the tail with the prefix "undecided-", records that. The marker lists the changes that were
 /// applied so far.
-namespace muster::os {
+namespace muster::grid::replication {
 
 /// Marks `tail`, a file of dropped changes, as awaiting an operator's decision. Call it before writing that file, so
 /// that a crash cannot leave the file unmarked.
@@ -29,4 +29,4 @@ namespace muster::os {
 /// The files of dropped changes in `directory` that await an operator's decision, as sorted absolute paths.
 [[nodiscard]] result<std::vector<std::string>> find_undecided_tails(const std::filesystem::path& directory);
 
-}  // namespace muster::os
+}  // namespace muster::grid::replication

@@ -6,7 +6,7 @@
 #include "muster/base/overloaded.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 /// How long a starting agent waits for a replica to read from. A replica that starts at the same time needs a few
@@ -25,10 +25,13 @@ constexpr duration reload_time_max = std::chrono::seconds{30};
 machine_report report_of(const catalog::hosted& before, const catalog::hosted& after) {
   machine_report out{.is_whole = !before.host};
   if (before.host != after.host) out.host = *after.host;
-  observation::for_each_changed(before.instances, after.instances, [&](std::string_view id, const auto* stored) {
-    if (stored != nullptr) return out.changed.push_back(*stored->value.content);
-    out.removed.emplace_back(id);
-  });
+  deployment::observation::for_each_changed(before.instances, after.instances,
+                                            [&](std::string_view id, const auto* stored) {
+                                              if (stored != nullptr) {
+                                                return out.changed.push_back(*stored->value.content);
+                                              }
+                                              out.removed.emplace_back(id);
+                                            });
   return out;
 }
 
@@ -81,7 +84,7 @@ void agent::handle_session(const session_event& happened, instant now) {
   if (happened.what == opened) {
     replicas_.handle_opened(link, happened.peer, now);
     send({link}, versioned_report{version_, report_of(/*before=*/{}, reported_)});
-    if (is_stopping_) send({link}, farewell{});
+    if (is_stopping_) send({link}, leave_notice{});
     return;
   }
   if (happened.what == closed) std::erase_if(closes_at_, [link](const auto& entry) { return entry.second == link; });
@@ -179,7 +182,7 @@ void agent::note_contact(instant now) {
 
 void agent::handle_stop() {
   is_stopping_ = true;
-  send(replicas_.links(), farewell{});
+  send(replicas_.links(), leave_notice{});
 }
 
 void agent::send(std::vector<link_id> links, const from_agent& message) {
@@ -206,11 +209,11 @@ result<void> agent::handle_definitions(std::vector<catalog::service_edit> edits,
   return local_.handle_definitions(std::move(edits), wall_clock_ms, now);
 }
 
-void agent::handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now) {
+void agent::handle_probe(const probe& finished, const probe_outcome& outcome, instant now) {
   local_.handle_probe(finished, outcome, now);
 }
 
-void agent::handle_wake(const services::wake_request& wanted) {
+void agent::handle_wake(const wake_request& wanted) {
   if (replicas_.is_source_heard()) send({*replicas_.source()}, wanted);
 }
 
@@ -269,7 +272,7 @@ void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, 
 
 void agent::publish() {
   // Stop delaying lookups once fresh data from a replica has replaced all the data that was loaded from disk.
-  if (withheld_until_ != instant_never && has_source_ && mirror_.is_current() && mirror_.doubts().empty()) {
+  if (withheld_until_ != instant_never && has_source_ && mirror_.is_current() && mirror_.suspects().empty()) {
     withheld_until_ = instant_never;
   }
   const bool is_withheld = withheld_until_ != instant_never;
@@ -313,4 +316,4 @@ instant agent::next_deadline() const noexcept {
                    unconfirmed_.empty() ? instant_never : unconfirmed_.begin()->second.deadline});
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -14,7 +14,7 @@
 #include "muster/grid/services/agents/mirror.hpp"
 #include "muster/grid/services/agents/source_choice.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// The core of an agent. It keeps what was registered on its machine, reports that to every replica, and mirrors the
 /// services that its callers read from one replica. Sans-IO, and owned by one strand. The driver passes inputs to
@@ -23,7 +23,7 @@ class agent {
  public:
   struct options {
     catalog::host host{};  ///< the agent's machine, without checks
-    config::service_settings services{};
+    daemon::service_settings services{};
     std::uint64_t seed{0};
     /// In a small grid, subscribe to all services, so that the agent can answer for each while no replica is reachable.
     bool follows_small_grids{true};
@@ -34,7 +34,7 @@ class agent {
     std::vector<outgoing> messages;
     std::shared_ptr<const agents::agent_snapshot> agent_snapshot;  ///< null if it has not changed
     std::vector<stored_change> to_store;  ///< write these atomically, then call `handle_stored`
-    std::vector<services::probe> probes;
+    std::vector<probe> probes;
     std::vector<std::pair<ticket, result<void>>> answers;
     std::vector<std::pair<std::uint64_t, result<http_answer>>> http_answers;  ///< by `http_call::id`
     std::vector<link_id> links_to_close;  ///< unusable sessions, which the node should reopen
@@ -49,7 +49,7 @@ class agent {
   /// any other function. Returns true if the data was saved moments ago, for a reload of the agent.
   bool restore(stored_snapshot stored, std::int64_t wall_clock_ms, instant now);
   /// Returns the remaining time of each TTL check, to be saved in `stored_snapshot::ttls`.
-  [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
+  [[nodiscard]] ttl_remainders ttls(instant now) const { return local_.ttls(now); }
   void handle_session(const session_event& happened, instant now);
   /// Applies a caller's edit of the services registered at this agent. Fails if the edit is invalid, cannot be stored,
   /// or uses a name that is reserved for a deployed service. Only the replicas know the reserved ids, so those are not
@@ -60,11 +60,11 @@ class agent {
                    std::string_view token_hash = {});
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);
-  void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
+  void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now) { local_.handle_stored(outcome, now); }
   void handle_machine(machine_state state) { local_.handle_machine(state); }
   /// Takes the new status of a server from the agent's node.
-  void handle_server(const node_protocol::server_status& status) { mirror_.own().handle_server(status); }
+  void handle_server(const node::protocol::server_status& status) { mirror_.own().handle_server(status); }
   /// Subscribes to a topic, usually a service name, that a caller is reading. The subscription expires unless the call
   /// is repeated within `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
@@ -72,7 +72,7 @@ class agent {
   void handle_call(http_call call) { forwarder_.handle_call(std::move(call)); }
   void handle_cancel(std::uint64_t id) { forwarder_.handle_cancel(id); }
   /// Forwards a request to start an on-demand service to the source replica, if that replica is reachable.
-  void handle_wake(const services::wake_request& wanted);
+  void handle_wake(const wake_request& wanted);
   /// Notifies the replicas that the agent is shutting down.
   void handle_stop();
 
@@ -125,4 +125,4 @@ class agent {
   ready ready_;
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

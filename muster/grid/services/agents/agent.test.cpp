@@ -2,10 +2,10 @@
 
 #include <gtest/gtest.h>
 #include <chrono>
-#include "muster/grid/services/agents/hub.hpp"
+#include "muster/grid/services/agents/agent_sessions.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 using catalog::health;
@@ -44,7 +44,7 @@ class an_agent : public ::testing::Test {
       now += seconds{1};
       for (const auto link : pinging) hear(link);
       std::erase_if(heard_at, [&](const auto& entry) {
-        if (now < entry.second + node_protocol::replica_silence_max) return false;
+        if (now < entry.second + node::protocol::replica_silence_max) return false;
         core.handle_session({event_kind::silent, entry.first}, now);
         return true;
       });
@@ -401,19 +401,17 @@ class an_agent_with_a_copy : public an_agent {
     receive_topic({"web",
                    /*is_whole=*/true,
                    {*with_presence(host_named("a"), /*is_heard=*/true)},
-                   {{"copy", services::source::deployed, record_of("web"), {}, "a", "server", 0}}});
+                   {{"copy", source::deployed, record_of("web"), {}, "a", "server", 0}}});
   }
-  void report(node_protocol::server_state state, std::uint16_t port, bool awaits_check = false) {
+  void report(node::protocol::server_state state, std::uint16_t port, bool awaits_check = false) {
     core.handle_server({.id = "server", .state = state, .condition = {.awaits_check = awaits_check}, .port = {port}});
     turn();
   }
-  [[nodiscard]] const services::instance& copy() const {
-    return *known->snapshot.services.find(services::place{"web", "copy"});
-  }
+  [[nodiscard]] const instance& copy() const { return *known->snapshot.services.find(place{"web", "copy"}); }
 };
 
 TEST_F(an_agent_with_a_copy, does_not_call_it_passing_when_it_has_ended_without_a_replica) {
-  using enum node_protocol::server_state;
+  using enum node::protocol::server_state;
   pass(seconds{10}, {});
   report(inactive, 80);
   EXPECT_EQ(copy().verdict.status, health::critical);
@@ -437,8 +435,8 @@ TEST_F(an_agent_with_a_copy, keeps_it_passing_across_a_reload_but_not_across_a_r
   }
 }
 
-/// One replica's hub. The test plays the agent `a`.
-class a_hub : public ::testing::Test {
+/// One replica's `agent_sessions`. The test plays the agent `a`.
+class a_replica_with_agents : public ::testing::Test {
  public:
   void turn() {
     core.handle_tick(now);
@@ -471,12 +469,12 @@ class a_hub : public ::testing::Test {
   }
 
   instant now{seconds{1}};
-  hub core{{.accepts_agents = true, .agent_remove_after = seconds{10}}};
-  services::view_builder builder{1};
-  hub::ready last;
+  agent_sessions core{{.accepts_agents = true, .agent_remove_after = seconds{10}}};
+  view_builder builder{1};
+  agent_sessions::ready last;
 };
 
-TEST_F(a_hub, does_not_lose_an_agent_that_was_removed_while_its_session_lasted) {
+TEST_F(a_replica_with_agents, does_not_lose_an_agent_that_was_removed_while_its_session_lasted) {
   connect();
   happen(event_kind::silent);
   pass(seconds{10});
@@ -489,16 +487,16 @@ TEST_F(a_hub, does_not_lose_an_agent_that_was_removed_while_its_session_lasted) 
   EXPECT_EQ(core.reports().agents_heard(), 1U);
 }
 
-TEST_F(a_hub, does_not_call_an_agent_failed_that_falls_silent_after_its_farewell) {
+TEST_F(a_replica_with_agents, does_not_call_an_agent_failed_that_falls_silent_after_its_leave_notice) {
   connect();
-  receive(farewell{});
+  receive(leave_notice{});
   happen(event_kind::silent);
   EXPECT_EQ(status_of("web"), health::passing);
-  pass(directory::grace);
+  pass(report_table::grace);
   EXPECT_EQ(status_of("web"), std::nullopt);
 }
 
-TEST_F(a_hub, does_not_drop_the_last_topic_of_an_agent_that_also_follows_everything) {
+TEST_F(a_replica_with_agents, does_not_drop_the_last_topic_of_an_agent_that_also_follows_everything) {
   connect();
   subscribe wanted{{std::string{everything}}};
   for (std::size_t i = 0; i < topics_max + 5; ++i) wanted.topics.push_back(std::to_string(i));
@@ -506,7 +504,7 @@ TEST_F(a_hub, does_not_drop_the_last_topic_of_an_agent_that_also_follows_everyth
   EXPECT_EQ(count_sent<stamped_update>(), topics_max + 1);
 }
 
-TEST_F(a_hub, takes_itself_for_partitioned_only_if_several_machines_fall_silent_at_once) {
+TEST_F(a_replica_with_agents, takes_itself_for_partitioned_only_if_several_machines_fall_silent_at_once) {
   const auto tell = [this](std::uint64_t number, event_kind what) {
     const auto name = "m" + std::to_string(number);
     const from_agent report = versioned_report{.report = {/*is_whole=*/true, host_named(name)}};
@@ -525,14 +523,14 @@ TEST_F(a_hub, takes_itself_for_partitioned_only_if_several_machines_fall_silent_
   EXPECT_FALSE(core.reports().is_partitioned());
 }
 
-TEST_F(a_hub, rejects_agents_unless_it_is_set_to_accept_them) {
-  core = hub{config::service_settings{}};
+TEST_F(a_replica_with_agents, rejects_agents_unless_it_is_set_to_accept_them) {
+  core = agent_sessions{daemon::service_settings{}};
   connect();
   EXPECT_EQ(count_sent<rejection>(), 1U);
   EXPECT_EQ(status_of("web"), std::nullopt);
 }
 
-TEST_F(a_hub, rejects_a_session_that_does_not_begin_with_a_whole_report) {
+TEST_F(a_replica_with_agents, rejects_a_session_that_does_not_begin_with_a_whole_report) {
   receive(subscribe{});
   EXPECT_EQ(count_sent<rejection>(), 1U);
   connect();
@@ -542,17 +540,17 @@ TEST_F(a_hub, rejects_a_session_that_does_not_begin_with_a_whole_report) {
   EXPECT_EQ(status_of("web"), health::passing);
 }
 
-TEST_F(a_hub, ends_the_calls_and_the_presence_of_an_agent_that_sends_a_malformed_message) {
+TEST_F(a_replica_with_agents, ends_the_calls_and_the_presence_of_an_agent_that_sends_a_malformed_message) {
   connect();
   receive(http_call{.id = 7});
   EXPECT_EQ(std::get<http_call>(last.forwarded.at(0).content).id, 7U);
   happen(event_kind::data, {0xff});
   EXPECT_EQ(std::get<http_cancel>(last.forwarded.at(0).content).id, 0U);
-  pass(directory::grace);
+  pass(report_table::grace);
   EXPECT_EQ(status_of("web"), health::critical);
 }
 
-TEST_F(a_hub, files_a_report_under_the_name_of_its_session_and_skips_invalid_instances) {
+TEST_F(a_replica_with_agents, files_a_report_under_the_name_of_its_session_and_skips_invalid_instances) {
   receive_report({/*is_whole=*/true, host_named("b"), {record_of("web"), record_of("")}});
   EXPECT_TRUE(builder.current().find_host("a") && !builder.current().find_host("b"));
   EXPECT_EQ(builder.current().by_name.size(), 1U);
@@ -568,4 +566,4 @@ TEST(a_message_to_an_agent, is_refused_if_it_is_cut_short_or_names_a_missing_own
 }
 
 }  // namespace
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

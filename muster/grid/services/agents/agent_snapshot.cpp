@@ -3,7 +3,7 @@
 #include <chrono>
 #include "muster/grid/services/agents/differences.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 stored_snapshot agent_snapshot::to_store(std::int64_t wall_clock_ms, instant now) const {
   const auto age_ms = has_source ? 0 : (now - last_contact) / std::chrono::milliseconds{1};
@@ -27,4 +27,4 @@ stored_snapshot agent_snapshot::to_store(std::int64_t wall_clock_ms, instant now
   return out;
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -7,7 +7,7 @@
 #include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/snapshot.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Whether an agent has the data to answer a query. The values are ordered from best to worst.
 enum class coverage : std::uint8_t {
@@ -52,4 +52,4 @@ struct agent_snapshot {
   }
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

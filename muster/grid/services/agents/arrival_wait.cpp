@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 /// A starting replica stops waiting for agents when none has connected for this long, unless an expected agent is still
@@ -30,4 +30,4 @@ instant arrival_wait::end() const noexcept {
   return std::clamp(last_arrival_ + arrival_gap_max, earliest, from_ + arrival_wait_max);
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -5,7 +5,7 @@
 
 #include "muster/base/instant.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Computes how long a starting replica waits for the agents that were alive before. If the replica answered lookups
 /// earlier, its lists would be incomplete, and load balancers would drop healthy instances.
@@ -24,4 +24,4 @@ class arrival_wait {
   std::set<std::string> expected_;
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 instant at_second(int count) { return instant{} + std::chrono::seconds{count}; }
@@ -24,4 +24,4 @@ TEST(an_arrival_wait, ends_although_agents_keep_arriving) {
 }
 
 }  // namespace
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -6,14 +6,14 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
-using observation::for_each_difference;
+using deployment::observation::for_each_difference;
 using named_service = catalog::named<services::service>;
 using owner_positions = std::unordered_map<const catalog::host*, std::uint32_t>;
 
-void add_instance(topic_update& out, owner_positions& positions, std::string_view key, const services::instance& one) {
+void add_instance(topic_update& out, owner_positions& positions, std::string_view key, const instance& one) {
   auto& shown = out.changed.emplace_back(
       shown_instance{std::string{key}, one.source, *one.record, one.verdict, one.node, one.server});
   for (auto& check : shown.record.checks) check = without_request(check);
@@ -38,7 +38,7 @@ topic_update topic_difference(const std::string& topic, const services::view& be
   topic_update out{topic};
   owner_positions positions;
   const auto add_service = [&](const named_service* old_service, const named_service* service) {
-    const catalog::named_map<services::instance> none;
+    const catalog::named_map<instance> none;
     for_each_difference(old_service != nullptr ? old_service->value.instances : none,
                         service != nullptr ? service->value.instances : none,
                         [&](const auto* old_one, const auto* one) {
@@ -63,7 +63,7 @@ topic_update topic_difference(const std::string& topic, const services::view& be
 topic_update machine_difference(const std::string& machine, const services::view& before, const services::view& after) {
   const auto places_in = [&](const services::view& view) {
     const auto* found = view.by_machine.get(machine);
-    return found != nullptr ? *found : catalog::named_map<services::place>{};
+    return found != nullptr ? *found : catalog::named_map<place>{};
   };
   topic_update out;
   owner_positions positions;
@@ -92,23 +92,23 @@ summary_update summary_difference(const services::view& before, const services::
   return out;
 }
 
-std::vector<std::pair<services::place, services::instance>> take_instances(topic_update& update) {
+std::vector<std::pair<place, instance>> take_instances(topic_update& update) {
   std::vector<std::shared_ptr<const catalog::host>> owners;
   owners.reserve(update.owners.size());
   for (auto& owner : update.owners) owners.push_back(std::make_shared<const catalog::host>(std::move(owner)));
-  std::vector<std::pair<services::place, services::instance>> out;
+  std::vector<std::pair<place, instance>> out;
   out.reserve(update.changed.size());
   for (auto& one : update.changed) {
-    services::place at{in_lower_case(one.record.instance.name), std::move(one.key)};
+    place at{in_lower_case(one.record.instance.name), std::move(one.key)};
     out.emplace_back(std::move(at),
-                     services::instance{.source = one.source,
-                                        .record = std::make_shared<const catalog::registration>(std::move(one.record)),
-                                        .verdict = std::move(one.verdict),
-                                        .node = std::move(one.node),
-                                        .server = std::move(one.server),
-                                        .host = one.owner ? owners.at(*one.owner) : nullptr});
+                     instance{.source = one.source,
+                              .record = std::make_shared<const catalog::registration>(std::move(one.record)),
+                              .verdict = std::move(one.verdict),
+                              .node = std::move(one.node),
+                              .server = std::move(one.server),
+                              .host = one.owner ? owners.at(*one.owner) : nullptr});
   }
   return out;
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

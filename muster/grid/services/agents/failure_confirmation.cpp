@@ -7,7 +7,7 @@
 #include <utility>
 #include "muster/grid/services/agents/differences.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 /// How long a replica needs to notice that it is partitioned, given that its sessions time out up to a second apart.
@@ -23,7 +23,7 @@ constexpr duration list_request_delay = std::chrono::seconds{2};
 constexpr duration list_request_delay_max = std::chrono::seconds{15};
 /// Limits how many machines the agent verifies with other replicas because the replica that it reads from does not list
 /// them. If that replica lacks more, the agent will soon switch to another one anyway.
-constexpr std::size_t doubts_from_lists_max = 1024;
+constexpr std::size_t suspects_from_lists_max = 1024;
 
 }  // namespace
 
@@ -58,8 +58,8 @@ void failure_confirmation::handle(link_id link, const live_agents& given) {
   for (auto& [other, one] : confirmers_) {
     if (other == source->first || !one.heard) continue;
     for (const auto& machine : *one.heard) {
-      const bool has_room = mirror_.doubts().size() < doubts_from_lists_max;
-      if (has_room && !source->second.heard->contains(machine)) mirror_.doubt(machine);
+      const bool has_room = mirror_.suspects().size() < suspects_from_lists_max;
+      if (has_room && !source->second.heard->contains(machine)) mirror_.suspect(machine);
     }
     one.heard.reset();
   }
@@ -71,26 +71,26 @@ std::vector<outgoing> failure_confirmation::advance(instant now) {
   if (!replicas_.is_source_heard()) return {};
   const auto present = replicas_.confirmers(now);
   for (const auto& [link, digest] : present) confirmers_.try_emplace(link);
-  const bool can_source_testify = present.contains(*replicas_.source());
-  const auto doubts = mirror_.doubts();
-  for (const auto& machine : doubts) {
-    if (!can_source_testify || decide(machine, present, now)) mirror_.settle(machine);
+  const bool can_source_confirm = present.contains(*replicas_.source());
+  const auto suspects = mirror_.suspects();
+  for (const auto& machine : suspects) {
+    if (!can_source_confirm || decide(machine, present, now)) mirror_.settle(machine);
   }
   std::vector<outgoing> messages;
-  request_live_agents(can_source_testify ? present : confirmer_list{}, now, messages);
+  request_live_agents(can_source_confirm ? present : confirmer_list{}, now, messages);
   for (const auto& [link, digest] : present) ask(link, messages);
   return messages;
 }
 
 void failure_confirmation::ask(link_id link, std::vector<outgoing>& messages) {
   auto& [asked, statements, heard] = confirmers_.at(link);
-  const auto& doubts = mirror_.doubts();
+  const auto& suspects = mirror_.suspects();
   change_machine_watches changes;
-  std::ranges::set_difference(asked, doubts, std::back_inserter(changes.dropped));
-  std::ranges::set_difference(doubts, asked, std::back_inserter(changes.added));
+  std::ranges::set_difference(asked, suspects, std::back_inserter(changes.dropped));
+  std::ranges::set_difference(suspects, asked, std::back_inserter(changes.added));
   if (changes.dropped.empty() && changes.added.empty()) return;
   for (const auto& machine : changes.dropped) statements.erase(machine);
-  asked = {doubts.begin(), doubts.end()};
+  asked = {suspects.begin(), suspects.end()};
   messages.push_back({{link}, encode(std::move(changes))});
 }
 
@@ -196,4 +196,4 @@ void failure_confirmation::request_live_agents(const confirmer_list& present, in
   messages.push_back({std::move(links), encode(live_agents_request{})});
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

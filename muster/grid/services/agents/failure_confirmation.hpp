@@ -9,12 +9,12 @@
 #include "muster/grid/services/agents/mirror.hpp"
 #include "muster/grid/services/agents/source_choice.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Checks with other replicas before an agent treats a machine as failed. Sans-IO, and owned by one strand.
 ///
-/// An agent normally reads from one replica, its *source*. While a machine's state is being verified (it is *in
-/// doubt*), this class queries each *confirmer*, that is, each replica that is fit to be the source. The agent's
+/// An agent normally reads from one replica, its *source*. While a machine's state is being verified (it is
+/// *suspected*), this class queries each *confirmer*, that is, each replica that is fit to be the source. The agent's
 /// `mirror` then shows the newest state from a confirmer that still reaches the machine.
 ///
 /// The source sends nothing about a machine that it has removed or never seen. So if a confirmer and the source reach
@@ -68,4 +68,4 @@ class failure_confirmation {
   instant deadline_{instant_never};
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -5,7 +5,7 @@
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/services/agents/differences.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 void feed::handle(link_id link, const subscribe& message) {
   handle(link, unsubscribe{});
@@ -40,7 +40,7 @@ void feed::handle(link_id link, const change_machine_watches& message) {
     found->second.newcomers.erase(link);
   }
   for (const auto& machine : message.added) {
-    const bool is_allowed = machines.size() < directory::agents_max && machine.size() <= topic_bytes_max;
+    const bool is_allowed = machines.size() < report_table::agents_max && machine.size() <= topic_bytes_max;
     if (is_allowed && machines.insert(machine).second) machine_watches_[machine].newcomers.insert(link);
   }
 }
@@ -67,13 +67,13 @@ void feed::drop_topic(link_id link, const std::string& topic) {
   }
 }
 
-std::vector<outgoing> feed::poll_messages(const services::view& view, const directory& reports,
+std::vector<outgoing> feed::poll_messages(const services::view& view, const report_table& reports,
                                           const grid_facts& facts) {
   MUSTER_INVARIANT(view.index >= view_.index, "a replica's view only advances");
   const auto before = std::exchange(view_, view);
   // Send the per-machine updates (`machine_status`) first. While an agent is verifying a machine's state, it ignores
   // topic updates about that machine, and only a `machine_status` can end the verification.
-  testify(before, reports);
+  send_machine_status(before, reports);
   if (before.index != view.index) send_changes(before, reports);
   if (facts != facts_) send(subscribers_, facts_ = facts);
   if (!new_subscribers_.empty()) {
@@ -91,7 +91,7 @@ std::vector<outgoing> feed::poll_messages(const services::view& view, const dire
   return std::exchange(messages_, {});
 }
 
-void feed::send_changes(const services::view& before, const directory& reports) {
+void feed::send_changes(const services::view& before, const report_table& reports) {
   if (subscribers_.empty()) return;
   const auto send_if_followed = [&](std::string_view topic, const void* /*service*/) {
     const auto found = followers_.find(topic);
@@ -99,7 +99,7 @@ void feed::send_changes(const services::view& before, const directory& reports) 
   };
   // Send the instances before the list of services, so that a client that sees a new service in the list also finds its
   // instances.
-  observation::for_each_changed(before.by_name, view_.by_name, send_if_followed);
+  deployment::observation::for_each_changed(before.by_name, view_.by_name, send_if_followed);
   send_if_followed(everything, nullptr);
   if (!before.hosts.is_same_as(view_.hosts)) send_if_followed(all_hosts, nullptr);
   auto summaries = summary_difference(before, view_);
@@ -107,7 +107,7 @@ void feed::send_changes(const services::view& before, const directory& reports) 
 }
 
 void feed::send_topic(const link_set& links, const std::string& topic, const services::view* before,
-                      const directory& reports) {
+                      const report_table& reports) {
   std::vector<std::string> machines;
   stamped_update out{topic_difference(topic, before != nullptr ? *before : services::view{}, view_, machines)};
   out.update.is_whole = before == nullptr;
@@ -121,7 +121,7 @@ void feed::send_topic(const link_set& links, const std::string& topic, const ser
   send(links, std::move(out));
 }
 
-void feed::testify(const services::view& before, const directory& reports) {
+void feed::send_machine_status(const services::view& before, const report_table& reports) {
   std::erase_if(machine_watches_,
                 [](const auto& entry) { return entry.second.followers.empty() && entry.second.newcomers.empty(); });
   for (auto& [machine, open] : machine_watches_) {
@@ -144,4 +144,4 @@ void feed::send(const link_set& links, const to_agent& message) {
   if (!links.empty()) messages_.push_back({{links.begin(), links.end()}, encode(message)});
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 #include <vector>
-#include "muster/grid/services/agents/directory.hpp"
+#include "muster/grid/services/agents/report_table.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Sends changes of the services to the agents that read from this replica, and to agents that have subscribed to a
 /// single machine's state. Each change is encoded once for all its subscribers. Sans-IO, and owned by one strand.
@@ -23,7 +23,7 @@ class feed {
 
   /// Returns the messages for the agents: the changes since the last call, followed by the answers to their new
   /// requests. `view` must already reflect the agents' `reports`.
-  [[nodiscard]] std::vector<outgoing> poll_messages(const services::view& view, const directory& reports,
+  [[nodiscard]] std::vector<outgoing> poll_messages(const services::view& view, const report_table& reports,
                                                     const grid_facts& facts);
 
  private:
@@ -35,11 +35,11 @@ class feed {
   };
 
   void drop_topic(link_id link, const std::string& topic);
-  void send_changes(const services::view& before, const directory& reports);
+  void send_changes(const services::view& before, const report_table& reports);
   /// Sends the topic's changes since `before`, or its full state if `before` is null.
   void send_topic(const link_set& links, const std::string& topic, const services::view* before,
-                  const directory& reports);
-  void testify(const services::view& before, const directory& reports);
+                  const report_table& reports);
+  void send_machine_status(const services::view& before, const report_table& reports);
   void send(const link_set& links, const to_agent& message);
 
   services::view view_;
@@ -57,4 +57,4 @@ class feed {
   std::vector<outgoing> messages_;
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

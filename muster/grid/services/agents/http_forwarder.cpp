@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 constexpr std::size_t calls_max = 1024;
@@ -90,4 +90,4 @@ bool http_forwarder::advance(call& open, instant now) {
   return false;
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

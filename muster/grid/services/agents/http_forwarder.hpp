@@ -7,7 +7,7 @@
 #include <vector>
 #include "muster/grid/services/agents/source_choice.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Forwards HTTP requests from an agent to its *source*, the replica from which it reads. Sans-IO, and owned by one
 /// strand.
@@ -52,4 +52,4 @@ class http_forwarder {
   ready ready_;
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

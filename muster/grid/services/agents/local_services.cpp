@@ -11,7 +11,7 @@
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/services/edits.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 constexpr duration write_retry_delay = std::chrono::seconds{5};
@@ -54,7 +54,7 @@ result<void> prepare(catalog::service_edit& edit, std::string_view source) {
   if (auto* added = std::get_if<catalog::put_check>(&edit); added != nullptr && added->instance.empty()) {
     added->check.definition.remove_after_ms = 0;  // a check of the host has no instance to deregister
   }
-  for (auto* check : services::checks_in(edit)) {
+  for (auto* check : checks_in(edit)) {
     if (check->id == presence_check_id) {
       return fail(errc::invalid_argument, "the id '{}' is reserved for the agent's built-in check; use another id",
                   check->id);
@@ -73,7 +73,7 @@ std::vector<catalog::service_edit> removals_for(const catalog::state& state,
     const auto* added = std::get_if<catalog::register_instance>(&edit);
     const auto owner = added != nullptr ? added->wanted.instance.id : std::get<catalog::put_check>(edit).instance;
     if (added != nullptr) instances.insert(owner);
-    for (const auto* check : services::checks_in(edit)) checks.emplace(owner, check->id);
+    for (const auto* check : checks_in(edit)) checks.emplace(owner, check->id);
   }
   std::vector<catalog::service_edit> out;
   for (const auto& stored : state.services().instances) {
@@ -92,7 +92,7 @@ std::vector<catalog::service_edit> removals_for(const catalog::state& state,
 
 }  // namespace
 
-local_services::local_services(catalog::host own, config::service_settings settings, const stored_services& found,
+local_services::local_services(catalog::host own, daemon::service_settings settings, const stored_services& found,
                                instant now)
     : own_{std::move(own)}, monitor_{std::move(settings)}, shown_{std::make_shared<const catalog::host>(own_)} {
   for (const auto& record : found.records) put_record(stored_, record);
@@ -108,8 +108,7 @@ local_services::local_services(catalog::host own, config::service_settings setti
 void local_services::handle_edit(ticket caller, catalog::service_edit edit, std::string_view token_hash,
                                  const grid_facts* facts, std::int64_t wall_clock_ms, instant now) {
   apply_proposals(wall_clock_ms, now);
-  auto admitted =
-      prepare(edit, source_of(token_hash, facts)).and_then([&] { return services::check_report(current_, edit); });
+  auto admitted = prepare(edit, source_of(token_hash, facts)).and_then([&] { return check_report(current_, edit); });
   if (facts != nullptr && !facts->lets_register(token_hash) && !renews_check_without_token(current_, edit)) {
     admitted = fail(errc::permission_denied, "this agent requires a token with the right 'register'");
   }
@@ -150,10 +149,10 @@ void local_services::handle_first_facts(const grid_facts& facts, std::int64_t wa
   }
 }
 
-local_services::batch* local_services::batch_for(const services::proposal& proposed, const result<void>& applied) {
+local_services::batch* local_services::batch_for(const proposal& proposed, const result<void>& applied) {
   // Answer a failed edit immediately, except for a removal that got `not_found`. It may be a retry, and like any
   // retried edit it must wait until the original is on disk.
-  if (!applied && !(applied.error().code == errc::not_found && services::is_removal(proposed.edit))) return nullptr;
+  if (!applied && !(applied.error().code == errc::not_found && is_removal(proposed.edit))) return nullptr;
   const auto* lost_check = applied ? nullptr : std::get_if<catalog::remove_check>(&proposed.edit);
   const auto had_check = [&](const auto& entry) { return entry.second && entry.second->find_check(lost_check->id); };
   for (auto* one : {&waiting_, &writing_}) {
@@ -171,12 +170,12 @@ void local_services::apply_proposals(std::int64_t wall_clock_ms, instant now) {
   for (auto& probe : effects.probes) ready_.probes.push_back(std::move(probe));
 }
 
-result<void> local_services::apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now) {
+result<void> local_services::apply(const proposal& proposed, std::int64_t wall_clock_ms, instant now) {
   const bool repeats = catalog::repeats(current_.services(), proposed.edit);
   auto applied = repeats ? result<void>{} : apply_to(current_, proposed.edit, wall_clock_ms);
   monitor_.handle_state(current_, /*is_master=*/true, now);
   monitor_.handle_outcome(proposed, applied.has_value(), now);
-  if (applied && !repeats) {
+  if (applied && !repeats && !std::holds_alternative<catalog::set_check_output>(proposed.edit)) {
     auto logged = proposed.edit;
     if (auto* added = std::get_if<catalog::register_instance>(&logged)) added->wanted.caller = own_.address;
     const auto [action, subject, detail] = summary_of(logged);
@@ -212,8 +211,7 @@ result<void> local_services::define(definitions wanted) {
   return {};
 }
 
-void local_services::handle_probe(const services::probe& finished, const services::probe_outcome& outcome,
-                                  instant now) {
+void local_services::handle_probe(const services::probe& finished, const probe_outcome& outcome, instant now) {
   monitor_.handle_probe(finished, outcome, now);
 }
 
@@ -277,7 +275,7 @@ local_services::ready local_services::poll_ready(std::int64_t wall_clock_ms, ins
 void local_services::begin_write(instant now) {
   if (being_stored_ || (now < retry_at_ && waiting_.callers.empty())) return;
   retry_at_ = {};
-  observation::for_each_changed(
+  deployment::observation::for_each_changed(
       stored_.services().instances, current_.services().instances, [this](std::string_view id, const auto* record) {
         ready_.to_store.push_back({std::string{id}, record != nullptr ? row_of(record->value).value : std::nullopt});
       });
@@ -291,7 +289,7 @@ void local_services::begin_write(instant now) {
 
 void local_services::show_changes() {
   const auto previous = std::exchange(shown_state_, current_);
-  observation::for_each_changed(
+  deployment::observation::for_each_changed(
       previous.services().instances, current_.services().instances, [this](std::string_view id, const auto* stored) {
         auto record = stored != nullptr ? *stored->value.content : catalog::registration{};
         for (auto& check : record.checks) check = without_request(check);
@@ -322,7 +320,7 @@ void local_services::show_host() {
     host.checks.insert(host.checks.begin(), {std::move(check), failure});
   };
   if (machine_.has_lost_address) {
-    add_failure({std::string{services::address_check_id}, "Address of the machine",
+    add_failure({std::string{address_check_id}, "Address of the machine",
                  "the machine no longer has the address " + own_.address, catalog::check_kind::external});
   }
   if (machine_.is_drained) {
@@ -337,4 +335,4 @@ instant local_services::next_deadline() const noexcept {
   return std::min(monitor_.next_deadline(), awaits_retry ? retry_at_ : instant_never);
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

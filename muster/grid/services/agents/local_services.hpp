@@ -12,7 +12,7 @@
 #include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/monitor.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Identifies an edit that is answered later. The caller chooses the number.
 using ticket = strong<struct agent_ticket_tag, std::uint64_t>;
@@ -45,14 +45,14 @@ class local_services {
  public:
   struct ready {
     std::vector<event> events;
-    std::vector<services::probe> probes;
+    std::vector<probe> probes;
     /// The driver stores these changes atomically, and then calls `handle_stored`.
     std::vector<stored_change> to_store;
     std::vector<std::pair<ticket, result<void>>> answers;
   };
 
   /// `own` describes the agent's machine, and must have no checks.
-  local_services(catalog::host own, config::service_settings settings, const stored_services& found, instant now);
+  local_services(catalog::host own, daemon::service_settings settings, const stored_services& found, instant now);
 
   /// Applies a caller's edit. The `origin` of each of its checks must be set. `facts` is null if the agent has never
   /// reached a replica. Fails like `catalog::apply_at_agent`, or with the disk's error.
@@ -67,11 +67,11 @@ class local_services {
   /// Replaces all definitions from files, or fails and changes nothing. Each edit registers an instance or a check.
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);
-  void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
+  void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now);
   void handle_machine(machine_state state);
-  void resume_ttls(const services::ttl_remainders& left, instant now) { monitor_.resume(left, now); }
-  [[nodiscard]] services::ttl_remainders ttls(instant now) const { return monitor_.remainders(now); }
+  void resume_ttls(const ttl_remainders& left, instant now) { monitor_.resume(left, now); }
+  [[nodiscard]] ttl_remainders ttls(instant now) const { return monitor_.remainders(now); }
 
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -95,11 +95,11 @@ class local_services {
     std::optional<definitions> defined;
   };
 
-  [[nodiscard]] result<void> apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now);
+  [[nodiscard]] result<void> apply(const proposal& proposed, std::int64_t wall_clock_ms, instant now);
   void apply_proposals(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] result<void> define(definitions wanted);
   /// Returns the pending disk write that must finish before the edit is answered, or null if it can be answered now.
-  [[nodiscard]] batch* batch_for(const services::proposal& proposed, const result<void>& applied);
+  [[nodiscard]] batch* batch_for(const proposal& proposed, const result<void>& applied);
   void roll_back(const batch& failed);
   void begin_write(instant now);
   void show_changes();
@@ -108,7 +108,7 @@ class local_services {
   catalog::host own_;
   machine_state machine_;
   catalog::state current_;
-  services::monitor monitor_;
+  monitor monitor_;
   catalog::state stored_;
   std::optional<catalog::state> being_stored_;
   batch writing_;
@@ -120,4 +120,4 @@ class local_services {
   ready ready_;
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/service_format.hpp"
 #include "muster/grid/node/protocol/peer_texts.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 struct agent_writer : catalog::basic_service_writer<agent_writer> {
@@ -30,7 +30,7 @@ struct agent_reader : catalog::basic_service_reader<agent_reader> {
     get(judged.reason);
     get(judged.is_idle);
     get(judged.can_wake);
-    judged.is_asleep = judged.is_idle && node_protocol::says_instance_sleeps(judged.reason);
+    judged.is_asleep = judged.is_idle && node::protocol::says_instance_sleeps(judged.reason);
   }
   void get(contact_state& heard) { heard = get_enum(in_, contact_state::heard); }
   void get(topic_update& update) {
@@ -88,4 +88,4 @@ std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_h
   return std::make_shared<const catalog::host>(std::move(host));
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

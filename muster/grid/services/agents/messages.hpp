@@ -12,12 +12,12 @@
 #include "muster/grid/node/protocol/session_event.hpp"
 #include "muster/grid/services/wake.hpp"
 
-/// The messages between an agent and a replica, which travel as `node_protocol::agent_data`; see
+/// The messages between an agent and a replica, which travel as `grid::node::protocol::agent_data`; see
 /// docs/internals/protocols/agents.md. The order of the members and alternatives here is the wire format.
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
-using node_protocol::link_id;
-using node_protocol::session_event;
+using node::protocol::link_id;
+using node::protocol::session_event;
 
 /// A *topic* is what an agent subscribes to: usually a service's name in lower case. The empty topic covers all
 /// services and hosts.
@@ -62,7 +62,7 @@ struct change_machine_watches {
 struct live_agents_request {};
 
 /// Announces a graceful shutdown. Unless the agent returns soon, its instances are removed instead of turning critical.
-struct farewell {};
+struct leave_notice {};
 
 // --- From an agent to its *source*, the one replica from which it reads ---
 
@@ -99,8 +99,8 @@ struct http_cancel {
 
 /// A bare `machine_report` is never sent. It holds its position, because positions are the kinds on the wire.
 using from_agent =
-    std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call, http_cancel,
-                 services::wake_request, versioned_report, change_machine_watches, live_agents_request>;
+    std::variant<machine_report, leave_notice, subscribe, unsubscribe, change_topics, sync_mark, http_call, http_cancel,
+                 wake_request, versioned_report, change_machine_watches, live_agents_request>;
 
 // --- From a replica to every agent ---
 
@@ -159,7 +159,7 @@ struct grid_facts {
 
 struct summary_update {
   bool is_whole{false};
-  std::vector<services::service_summary> changed{};
+  std::vector<service_summary> changed{};
   std::vector<std::string> removed{};
 };
 
@@ -273,4 +273,4 @@ struct outgoing {
 [[nodiscard]] std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_heard);
 inline constexpr std::string_view presence_check_id = "serfHealth";
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -6,7 +6,7 @@
 #include "muster/grid/services/agents/differences.hpp"
 #include "muster/grid/services/sources.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 void mirror::restore(stored_snapshot stored, instant now) {
   stored.summaries.is_whole = true;
@@ -45,7 +45,7 @@ void mirror::drop_unwanted(instant now) {
     known_.erase(topic);
     topic_changes_.dropped.push_back(topic);
     for (const auto& at : places_in(topic)) {
-      if (!knows(at.first) && !doubts_.contains(view().find(at)->machine())) erase(at);
+      if (!knows(at.first) && !suspects_.contains(view().find(at)->machine())) erase(at);
     }
     topic_update no_hosts{topic, /*is_whole=*/true};
     if (!knows(all_hosts)) update_hosts(no_hosts, /*stamped=*/nullptr);
@@ -55,7 +55,7 @@ void mirror::drop_unwanted(instant now) {
   const auto unused_before = std::exchange(unused_stamps_, {});
   for (const auto all = stamps_; const auto& stamp : all) {
     const auto& machine = stamp.name;
-    if (doubts_.contains(machine) || view().by_machine.get(machine) != nullptr ||
+    if (suspects_.contains(machine) || view().by_machine.get(machine) != nullptr ||
         view().find_host(machine) != nullptr) {
       continue;
     }
@@ -102,8 +102,8 @@ void mirror::handle(const summary_update& update) {
   if (!claims_before.is_same_as(view().claims.names)) own_.handle_claims();
 }
 
-void mirror::set_summary(std::string_view name, const services::service_summary* next) {
-  const auto count_claim = [this](const services::service_summary* one, int step) {
+void mirror::set_summary(std::string_view name, const service_summary* next) {
+  const auto count_claim = [this](const service_summary* one, int step) {
     if (one != nullptr && one->is_claimed) editor_.claims().count_names({{.name = one->name, .tags = one->tags}}, step);
   };
   count_claim(view().summaries.get(in_lower_case(name)), -1);
@@ -129,30 +129,30 @@ void mirror::handle(stamped_update received) {
     check_stamp(stamp);
   }
   apply(std::move(received.update), &stamped);
-  for (const auto& machine : std::exchange(new_doubts_, {})) doubt(machine);
+  for (const auto& machine : std::exchange(new_suspects_, {})) suspect(machine);
 }
 
 void mirror::check_stamp(const machine_stamp& told) {
-  if (told.name == own_.name() || doubts_.contains(told.name)) return;
+  if (told.name == own_.name() || suspects_.contains(told.name)) return;
   const auto* shown = stamps_.get(told.name);
   if (shown != nullptr && (told.version < shown->version || told.contact_state < shown->contact_state)) {
-    return doubt(told.name);
+    return suspect(told.name);
   }
   // Start verifying a new, unresponsive machine only after this update has been applied. Its instances then appear as
   // critical, rather than not at all, while the other replicas are queried.
-  if (shown == nullptr && told.contact_state != contact_state::heard) new_doubts_.insert(told.name);
+  if (shown == nullptr && told.contact_state != contact_state::heard) new_suspects_.insert(told.name);
   stamps_.put(told.name, told);
   unused_stamps_.erase(told.name);
 }
 
 bool mirror::accepts_machine(std::string_view machine, const std::set<std::string_view>* stamped) {
   const bool has_vanished = stamped != nullptr && !stamped->contains(machine) && stamps_.get(machine) != nullptr;
-  if (has_vanished) doubt(std::string{machine});
-  return !doubts_.contains(machine);
+  if (has_vanished) suspect(std::string{machine});
+  return !suspects_.contains(machine);
 }
 
 void mirror::apply(topic_update update, const std::set<std::string_view>* stamped) {
-  std::set<services::place> gone;
+  std::set<place> gone;
   if (update.is_whole) {
     for (auto& at : places_in(update.topic)) gone.insert(std::move(at));
   }
@@ -196,13 +196,13 @@ void mirror::update_hosts(topic_update& update, const std::set<std::string_view>
 
 // --- Machines whose state is being verified with other replicas ---
 
-void mirror::doubt(const std::string& machine) {
-  if (in_lower_case(machine) != in_lower_case(own_.name())) doubts_.insert(machine);
+void mirror::suspect(const std::string& machine) {
+  if (in_lower_case(machine) != in_lower_case(own_.name())) suspects_.insert(machine);
 }
 
 bool mirror::show(const machine_snapshot& snapshot, bool is_from_source) {
   const auto& machine = snapshot.stamp.name;
-  MUSTER_INVARIANT(doubts_.contains(machine), "only the source shows a machine that is not in doubt");
+  MUSTER_INVARIANT(suspects_.contains(machine), "only the source shows a machine that is not in doubt");
   bool is_whole = true;
   for (const auto& [at, one] : snapshot.instances) {
     // Skip unsubscribed topics, because `settle` would remove them again.
@@ -239,23 +239,23 @@ void mirror::settle(const std::string& machine) {
     if (!knows(at.first)) erase(at);
   }
   if (!knows(all_hosts)) editor_.set_host(machine, nullptr);
-  doubts_.erase(machine);
+  suspects_.erase(machine);
 }
 
 // --- The view ---
 
-void mirror::put(const services::place& at, services::instance one) {
+void mirror::put(const place& at, instance one) {
   if (one.machine() == own_.name()) return own_.handle_told(at, std::move(one));
   own_.handle_untold(at);
   editor_.put(at, std::move(one), no_time);
 }
 
-void mirror::erase(const services::place& at) {
+void mirror::erase(const place& at) {
   view().find(at)->machine() == own_.name() ? own_.handle_missing(at) : editor_.erase(at);
 }
 
-std::vector<services::place> mirror::places_in(const std::string& topic) const {
-  std::vector<services::place> out;
+std::vector<place> mirror::places_in(const std::string& topic) const {
+  std::vector<place> out;
   const auto add = [&](const catalog::named<services::service>& service) {
     for (const auto& one : service.value.instances) out.emplace_back(service.name, one.name);
   };
@@ -267,12 +267,12 @@ std::vector<services::place> mirror::places_in(const std::string& topic) const {
   return out;
 }
 
-std::vector<services::place> mirror::places_on(const std::string& machine) const {
-  std::vector<services::place> out;
+std::vector<place> mirror::places_on(const std::string& machine) const {
+  std::vector<place> out;
   if (const auto* places = view().by_machine.get(machine)) {
     for (const auto& entry : *places) out.push_back(entry.value);
   }
   return out;
 }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -12,20 +12,20 @@
 #include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/agents/own_instances.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// One machine with all its instances, as a replica shows it.
 struct machine_snapshot {
   machine_stamp stamp{};
   std::shared_ptr<const catalog::host> host{};
-  std::map<services::place, services::instance> instances{};
+  std::map<place, instance> instances{};
 };
 
 /// An agent's copy of the services that its callers have asked for, fed by one replica, the *source*. Its version
 /// numbers (indices) change only when the content does, so a switch to another source wakes no blocking query. Sans-IO,
 /// and owned by one strand.
 ///
-/// A machine is *in doubt* once the source reports it as unresponsive, or reports an older state than the mirror has.
+/// A machine is *suspected* once the source reports it as unresponsive, or reports an older state than the mirror has.
 /// The mirror then ignores the source's topic updates about that machine, until `failure_confirmation` has verified its
 /// state with the other replicas.
 class mirror {
@@ -50,8 +50,8 @@ class mirror {
   /// Returns and clears the subscription changes that have not been sent to the replica yet.
   [[nodiscard]] change_topics poll_topic_changes() { return std::exchange(topic_changes_, {}); }
 
-  void doubt(const std::string& machine);
-  [[nodiscard]] const std::set<std::string, std::less<>>& doubts() const noexcept { return doubts_; }
+  void suspect(const std::string& machine);
+  [[nodiscard]] const std::set<std::string, std::less<>>& suspects() const noexcept { return suspects_; }
   /// Puts one replica's report about a machine whose state is being verified into the view. If `is_from_source`, only
   /// the instances of subscribed services are added; otherwise all are. Returns false if an instance was skipped
   /// because the view still lists it on another machine.
@@ -79,7 +79,7 @@ class mirror {
     bool is_current{false};  ///< the replica now in use has sent the topic's full state
   };
 
-  void set_summary(std::string_view name, const services::service_summary* next);
+  void set_summary(std::string_view name, const service_summary* next);
   /// Whether to apply an update: its topic must be subscribed, and the replica now in use must have sent the topic's
   /// full state.
   [[nodiscard]] bool accepts(const topic_update& update);
@@ -90,13 +90,13 @@ class mirror {
   /// its verification starts.
   [[nodiscard]] bool accepts_machine(std::string_view machine, const std::set<std::string_view>* stamped);
   void update_hosts(topic_update& update, const std::set<std::string_view>* stamped);
-  void put(const services::place& at, services::instance one);
-  void erase(const services::place& at);
+  void put(const place& at, instance one);
+  void erase(const place& at);
   [[nodiscard]] bool knows(std::string_view topic) const;
-  [[nodiscard]] std::vector<services::place> places_in(const std::string& topic) const;
-  [[nodiscard]] std::vector<services::place> places_on(const std::string& machine) const;
+  [[nodiscard]] std::vector<place> places_in(const std::string& topic) const;
+  [[nodiscard]] std::vector<place> places_on(const std::string& machine) const;
 
-  services::view_editor editor_;
+  view_editor editor_;
   own_instances own_;
   std::map<std::string, topic_state> topics_;
   catalog::named_map<bool> known_;
@@ -106,8 +106,8 @@ class mirror {
   /// The machines in `stamps_` that the view no longer contained at the last `drop_unwanted`. The next call erases
   /// their entries if that is still so.
   std::set<std::string> unused_stamps_;
-  std::set<std::string, std::less<>> doubts_;
-  std::set<std::string> new_doubts_;  ///< the machines to verify once the current update is applied
+  std::set<std::string, std::less<>> suspects_;
+  std::set<std::string> new_suspects_;  ///< the machines to verify once the current update is applied
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -7,7 +7,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 /// How long the agent avoids reading from a replica that has reconnected. Right after a partition, such a replica still
@@ -35,7 +35,7 @@ void source_choice::handle_opened(link_id link, const std::string& replica_name,
 void source_choice::handle_silent(link_id link, instant now) {
   replicas_.at(link).is_silent = true;
   is_own_silent_ |= replicas_.at(link).is_own;
-  if (source_ == link) last_contact_ = now - node_protocol::replica_silence_max;
+  if (source_ == link) last_contact_ = now - node::protocol::replica_silence_max;
 }
 
 void source_choice::handle_responsive(link_id link, instant now) {
@@ -139,4 +139,4 @@ instant source_choice::confirmers_due_at(instant now) const {
 
 instant source_choice::next_deadline() const noexcept { return std::min(next_change_at_, switch_at_); }
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -8,7 +8,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/services/agents/messages.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 
 /// Chooses an agent's *source*, the connected replica from which it reads. Any replica can be the source. An up-to-date
 /// replica is preferred, and then the one that reaches the most agents, because it is on the larger side of a
@@ -113,4 +113,4 @@ class source_choice {
   instant switch_at_{instant_never};  ///< when to switch to a better replica; set only while there is one
 };
 
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -10,7 +10,7 @@
 #include "muster/grid/services/agents/messages.hpp"
 #include "tests/support/golden.hpp"
 
-namespace muster::agents {
+namespace muster::grid::services::agents {
 namespace {
 
 // The values are arbitrary, but must match the bytes in tests/golden. Neighbouring members have different values, so
@@ -69,7 +69,7 @@ std::map<std::string, from_agent> golden_from_agent() {
   return {{"machine_report_whole",
            machine_report{.is_whole = true, .host = golden_host(), .changed = {golden_registration()}}},
           {"machine_report_changes", machine_report{.removed = {"i", "j"}}},
-          {"farewell", farewell{}},
+          {"farewell", leave_notice{}},
           {"subscribe", subscribe{.topics = {"web", std::string{everything}, std::string{all_hosts}}}},
           {"unsubscribe", unsubscribe{}},
           {"change_topics", change_topics{.dropped = {"d"}, .added = {"a"}}},
@@ -82,11 +82,11 @@ std::map<std::string, from_agent> golden_from_agent() {
                                   .address = "a",
                                   .granted = "g"}},
           {"http_cancel", http_cancel{.id = 7}},
-          {"wake_request", services::wake_request{.service = "web", .tags = {"t"}}}};
+          {"wake_request", wake_request{.service = "web", .tags = {"t"}}}};
 }
 
 topic_update golden_whole_topic() {
-  using enum services::source;
+  using enum source;
   return {.topic = "web",
           .is_whole = true,
           .owners = {{.name = "e"}, {.name = "n", .role = catalog::host_role::agent}},
@@ -207,11 +207,11 @@ TEST(agent_wire, every_kind_of_message_and_every_golden_message_has_a_sample) {
 }
 
 TEST(agent_wire, a_nodes_session_carries_the_messages_as_agent_data) {
-  const node_protocol::agent_data data{{0x06, 0x07}};
-  expect_golden_bytes<node_protocol::to_replica>("agent-data-1", {{"to_replica", data}}, node_protocol::encode,
-                                                 node_protocol::decode_to_replica);
-  expect_golden_bytes<node_protocol::to_node>("agent-data-1", {{"to_node", data}}, node_protocol::encode,
-                                              node_protocol::decode_to_node);
+  const node::protocol::agent_data data{{0x06, 0x07}};
+  expect_golden_bytes<node::protocol::to_replica>("agent-data-1", {{"to_replica", data}}, node::protocol::encode,
+                                                  node::protocol::decode_to_replica);
+  expect_golden_bytes<node::protocol::to_node>("agent-data-1", {{"to_node", data}}, node::protocol::encode,
+                                               node::protocol::decode_to_node);
 }
 
 TEST(agent_wire, the_changes_of_tokens_have_their_golden_bytes) {
@@ -222,4 +222,4 @@ TEST(agent_wire, the_changes_of_tokens_have_their_golden_bytes) {
 }
 
 }  // namespace
-}  // namespace muster::agents
+}  // namespace muster::grid::services::agents

@@ -1,6 +1,7 @@
 #include "muster/grid/services/problems/findings.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,17 +12,18 @@
 #include "muster/grid/node/protocol/peer_texts.hpp"
 #include "muster/grid/services/edits.hpp"
 #include "muster/grid/services/idle.hpp"
+#include "muster/grid/services/problems/redaction.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 namespace {
 
 using locator::node_presence;
-using node_protocol::server_fault;
+using node::protocol::server_fault;
 
 finding kept_finding(std::string_view node, const std::map<std::string, std::string>& kept) {
   std::vector<std::string> names;
   for (const auto& [server, application] : kept) {
-    if (names.size() == node_protocol::missing_changes::names_max) break;
+    if (names.size() == node::protocol::missing_changes::names_max) break;
     names.push_back(fmt::format("'{}' of application '{}'", server, application));
   }
   return {kind::servers_kept,
@@ -50,29 +52,25 @@ std::optional<finding> find_lost_revocation(std::string_view node, const deploym
   return std::nullopt;
 }
 
-void add_warnings(findings& out, std::string_view daemon, const node_protocol::daemon_condition& condition) {
+void add_warnings(findings& out, std::string_view daemon, const node::protocol::daemon_condition& condition) {
   const auto add = [&](kind found, const std::string& warning) {
     if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
   };
   add(condition.has_failing_disk() ? kind::disk_failing : kind::disk_filling, to_text(condition.disk));
-  const bool is_unusable = condition.certificate.fault == node_protocol::certificate_fault::unusable;
+  const bool is_unusable = condition.certificate.fault == node::protocol::certificate_fault::unusable;
   add(is_unusable ? kind::certificate_unusable : kind::certificate_expiring, to_text(condition.certificate));
 }
 
 /// Whether the server is stopped on purpose: it has manual activation, and was never started, was stopped by an
 /// operator, or has finished normally.
 bool is_meant_to_be_stopped(const std::string& id, const catalog::state& stored, const deployment::grid_state& grid) {
-  using enum node_protocol::server_state;
+  using enum node::protocol::server_state;
   const auto* deployed = stored.find_server(id);
   const auto* reported = grid.servers.find(id);
   if (deployed == nullptr || reported == nullptr || !deployed->entry.problem.empty()) return false;
   const auto& status = reported->status;
-  return services::has_manual_activation(deployed->entry) &&
-         (status.state == inactive || status.state == deactivating) && !services::has_last_run_failed(status.condition);
-}
-
-std::string cause_with_output(const node_protocol::server_failure& failure) {
-  return with_output(failure.cause, failure.output);
+  return has_manual_activation(deployed->entry) && (status.state == inactive || status.state == deactivating) &&
+         !has_last_run_failed(status.condition);
 }
 
 }  // namespace
@@ -87,7 +85,7 @@ findings examine_replica(const replica_view& replica) {
                                         "that address, or see docs/guide/recovery.md#a-replica-has-lost-its-address",
                                         replica.lost_address));
   }
-  if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
+  if (!replica.status_message.empty()) add(kind::replica_in_trouble, "reports: " + replica.status_message);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
   if (!replica.conflict.empty()) add(kind::data_differs, "has conflicting data: " + replica.conflict);
   if (!replica.undecided_tail.empty()) {
@@ -108,8 +106,8 @@ findings examine_replica(const replica_view& replica) {
 findings examine_application(const catalog::application& application, const std::vector<replica_view>& replicas) {
   findings out;
   if (const auto& faults = application.owned->problems; !faults.empty()) {
-    out.push_back({kind::application_invalid,
-                   fmt::format("application '{}'{} {}", application.id(), invalid_marker, faults.front())});
+    out.push_back({kind::application_invalid, fmt::format("application '{}' is invalid", application.id()),
+                   ": " + faults.front()});
   }
   const auto drives = [&](const replica_view& replica) {
     return std::ranges::count(replica.driven_rollouts, application.row_key) != 0;
@@ -124,7 +122,7 @@ findings examine_application(const catalog::application& application, const std:
                      "{2}` or `muster app undo {2}`",
                      application.id(), progress_text(*application.rollout), shell_word(application.id()), first_step)});
     if (std::ranges::any_of(replicas, &replica_view::may_have_been_replaced)) {
-      out.back().message += ", but first make sure that no slave was promoted while this master was down";
+      out.back().summary += ", but first make sure that no slave was promoted while this master was down";
     }
   }
   return out;
@@ -155,8 +153,8 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
                                                     "machine, or if it is retired, use `muster nodes forget {}`",
                                                     name, shell_word(name))});
   }
-  if (const auto* text = grid.complaints.get(name)) out.push_back({kind::other_grid, *text});
-  if (const auto* text = grid.rivals.get(name)) out.push_back({kind::name_conflict, *text});
+  if (const auto* text = grid.problem_reports.get(name)) out.push_back({kind::other_grid, *text});
+  if (const auto* text = grid.name_conflicts.get(name)) out.push_back({kind::name_conflict, *text});
   if (const auto* missing = grid.missing_changes.get(name); missing != nullptr && !(*missing)->kept_servers.empty()) {
     out.push_back(kept_finding(name, (*missing)->kept_servers));
   }
@@ -165,9 +163,11 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     add_warnings(out, fmt::format("node '{}'", name), node->condition.daemon);
     if (const auto& reason = node->condition.reload_refusal; !reason.empty()) {
       out.push_back(
-          {kind::reload_refused, fmt::format("node '{}' still runs with its previous binary and configuration, because "
-                                             "it has{} {}; fix that, and reload it again",
-                                             name, reload_marker, reason)});
+          {kind::reload_refused,
+           fmt::format(
+               "node '{}' still runs with its previous binary and configuration, because it has rejected a reload",
+               name),
+           fmt::format(": {}; fix that, and reload it again", reason)});
     }
     if (is_needed && !node->may_run_programs) {
       out.push_back(
@@ -182,7 +182,7 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
 
 std::optional<finding> examine_address(const catalog::host& host) {
   for (const auto& check : host.checks) {
-    if (host.role == catalog::host_role::external || check.definition.id != services::address_check_id) continue;
+    if (host.role == catalog::host_role::external || check.definition.id != address_check_id) continue;
     return finding{kind::address_lost, fmt::format("the machine of agent '{}' no longer has the address {}; restore "
                                                    "that address, or restart the agent with another --bind",
                                                    host.name, host.address)};
@@ -193,23 +193,25 @@ std::optional<finding> examine_address(const catalog::host& host) {
 findings examine_server(const deployment::reported_server& server) {
   const auto& condition = server.status.condition;
   findings out;
-  const auto add = [&](kind found, std::string_view verb, const std::string& cause) {
-    out.push_back({found, fmt::format("server '{}' on node '{}' {} {}", server.id(), server.node, verb, cause)});
+  const auto add = [&](kind found, std::string_view text, std::string secret_detail = {}) {
+    out.push_back(
+        {found, fmt::format("server '{}' on node '{}' {}", server.id(), server.node, text), std::move(secret_detail)});
   };
   if (!condition.install_failure.empty()) {
-    add(kind::installation_failed, fmt::format("cannot{}", installation_marker), condition.install_failure);
+    add(kind::installation_failed, "cannot be installed", ": " + condition.install_failure);
   }
-  if (!condition.check_failure.empty()) add(kind::server_check_failed, "fails its check:", condition.check_failure);
+  if (!condition.check_failure.empty()) add(kind::server_check_failed, "fails its check: " + condition.check_failure);
+  const auto& failure = condition.last_failure;
   if (condition.fault == server_fault::fails_to_start) {
-    add(kind::server_start_failed, "fails to start:", cause_with_output(condition.last_failure));
+    add(kind::server_start_failed, "fails to start: " + failure.cause, output_detail(failure.output));
   } else if (condition.fault == server_fault::keeps_crashing) {
-    add(kind::server_crashing, "keeps crashing:", cause_with_output(condition.last_failure));
+    add(kind::server_crashing, "keeps crashing: " + failure.cause, output_detail(failure.output));
   }
   return out;
 }
 
-std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
-                             const deployment::grid_state& grid) {
+std::string_view blocker_of(const catalog::descriptor::adapter_entry& adapter, const catalog::state& stored,
+                            const deployment::grid_state& grid) {
   const auto* deployed = stored.find_server(adapter.server);
   if (deployed == nullptr || !deployed->entry.problem.empty()) return "is invalid";
   const auto* node = grid.activity.nodes.find(adapter.node);
@@ -222,37 +224,37 @@ std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const cat
   if (grid.activity.adapters.find(adapter.id) != nullptr) return {};
   if (!status.condition.install_failure.empty()) return "is not installed";
   if (status.condition.fault != server_fault::none) return "has failed";
-  if (status.state == node_protocol::server_state::active) return "runs without this adapter";
-  const bool will_start = status.starts_on_demand || status.state == node_protocol::server_state::activating ||
-                          descriptor::has_session_activation(deployed->entry);
+  if (status.state == node::protocol::server_state::active) return "runs without this adapter";
+  const bool will_start = status.starts_on_demand || status.state == node::protocol::server_state::activating ||
+                          catalog::descriptor::has_session_activation(deployed->entry);
   if (will_start) return {};
-  return services::has_last_run_failed(status.condition) ? "has failed" : "is stopped";
+  return has_last_run_failed(status.condition) ? "has failed" : "is stopped";
 }
 
 findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
                        const deployment::grid_state& grid, const services::service* listed) {
-  const auto obstacle = [&](const descriptor::adapter_entry& member) {
-    const auto found = obstacle_of(member, stored, grid);
+  const auto blocker = [&](const catalog::descriptor::adapter_entry& member) {
+    const auto found = blocker_of(member, stored, grid);
     if (!found.empty() || listed == nullptr) return found;
     for (const auto& one : listed->instances) {
       if (one.value.has_failed && one.value.server == member.server) return std::string_view{"has failed"};
     }
     return found;
   };
-  const descriptor::adapter_entry* first = nullptr;
+  const catalog::descriptor::adapter_entry* first = nullptr;
   for (const auto& member : group.deployed_members) {
-    if (obstacle(member.entry).empty()) return {};
+    if (blocker(member.entry).empty()) return {};
     if (is_meant_to_be_stopped(member.entry.server, stored, grid)) continue;
     if (first == nullptr || member.entry.id < first->id) first = &member.entry;
   }
   if (!group.members.empty() || (first == nullptr && !group.deployed_members.empty())) return {};
-  const auto cause = first == nullptr ? "it is empty" : fmt::format("server '{}' {}", first->server, obstacle(*first));
+  const auto cause = first == nullptr ? "it is empty" : fmt::format("server '{}' {}", first->server, blocker(*first));
   return {{kind::group_unavailable, fmt::format("group '{}' has no member that can serve: {}", group.id(), cause)}};
 }
 
 findings examine_service(const services::service& service, const catalog::state& stored,
                          const deployment::grid_state& grid) {
-  if (service.availability() != services::availability::failing || service.may_fail != 0) return {};
+  if (service.availability() != availability::failing || service.may_fail != 0) return {};
   for (const auto& entry : service.instances) {
     const auto& example = entry.value;
     if (is_meant_to_be_stopped(example.server, stored, grid)) continue;
@@ -262,4 +264,4 @@ findings examine_service(const services::service& service, const catalog::state&
   return {};
 }
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -7,11 +7,10 @@
 
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/services/problems/problem.hpp"
-#include "muster/grid/services/problems/redaction.hpp"
 #include "muster/grid/services/view.hpp"
 
 /// Functions that find the problems of one subject, such as a node or a server.
-namespace muster::problems {
+namespace muster::grid::services::problems {
 
 using findings = std::vector<finding>;
 
@@ -23,7 +22,7 @@ enum class master_contact : std::uint8_t { present, lost, refused, stepped_down 
 struct replica_view {
   std::string name;
   replica_presence presence{replica_presence::active};
-  node_protocol::daemon_condition condition{};
+  node::protocol::daemon_condition condition{};
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of the applications whose rollouts this replica runs
   bool pauses_removal{false};
   bool is_active{false};  ///< it is in the list of active replicas, so the next fields are from its current report
@@ -34,7 +33,7 @@ struct replica_view {
   std::map<std::string, std::string> unreachable{};  ///< the addresses at which it cannot call other replicas
   // The next two fields are set only for the local replica.
   master_contact master{master_contact::present};
-  std::string trouble{};
+  std::string status_message{};
   std::string refusal{};               ///< why the master refuses a replica of this name
   std::string conflict{};              ///< describes a conflict with this replica's data or role, if any
   std::string undecided_tail{};        ///< a file of diverged changes that an operator has yet to apply or discard
@@ -71,7 +70,7 @@ inline constexpr std::string_view lost_address_cause =
 
 /// Why the adapter cannot serve its group's clients, such as "is disabled". Empty if it serves, or would start on
 /// demand.
-[[nodiscard]] std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
-                                           const deployment::grid_state& grid);
+[[nodiscard]] std::string_view blocker_of(const catalog::descriptor::adapter_entry& adapter,
+                                          const catalog::state& stored, const deployment::grid_state& grid);
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -8,9 +8,9 @@
 
 #include "muster/grid/catalog/state.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 
-/// The kinds of problems, ordered so that causes come before their consequences. docs/reference/monitoring.md explains
+/// The kinds of problems, ordered so that causes come before their consequences. docs/guide/troubleshooting.md explains
 /// each kind.
 enum class kind : std::uint8_t {
   no_master,
@@ -93,7 +93,8 @@ static_assert(kind_names.size() == static_cast<std::size_t>(kind::icegrid_move) 
 
 struct finding {
   problems::kind kind{};
-  std::string message;  ///< one sentence with the cause
+  std::string summary;          ///< one sentence with the cause, which every reader may see
+  std::string secret_detail{};  ///< continues the summary for administrators; see `failure_message`
 };
 
 /// A fault that needs an operator's attention. Each subject, such as a node or a server, has at most one problem of
@@ -105,19 +106,22 @@ struct problem final : catalog::counted<problem> {
         kind{found.kind},
         subject_type{in_subject_type},
         subject{in_subject},
-        message{std::move(found.message)},
+        summary{std::move(found.summary)},
+        secret_detail{std::move(found.secret_detail)},
         since_ms{in_since_ms} {}
   [[nodiscard]] static char letter_of(problems::kind which) { return static_cast<char>('A' + static_cast<int>(which)); }
   [[nodiscard]] static std::string key_of(problems::kind which, std::string_view type, std::string_view name) {
     return letter_of(which) + std::string{type} + '/' + std::string{name};
   }
   [[nodiscard]] std::string_view id() const noexcept { return key; }
+  [[nodiscard]] std::string message_with_secrets() const { return summary + secret_detail; }
 
   std::string key;  ///< sorts by kind, then by subject
   problems::kind kind;
   std::string_view subject_type;  ///< a literal: replica, application, node, server, group, service or grid
   std::string subject;
-  std::string message;
+  std::string summary;
+  std::string secret_detail;
   std::int64_t since_ms;  ///< when this replica first saw the problem, by the wall clock
 };
 
@@ -135,4 +139,4 @@ struct reported_problem {
   friend bool operator==(const reported_problem&, const reported_problem&) = default;
 };
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

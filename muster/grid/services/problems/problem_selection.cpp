@@ -3,9 +3,8 @@
 #include <ranges>
 
 #include "muster/base/utf8.hpp"
-#include "muster/grid/services/problems/redaction.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 namespace {
 
 std::string shortened(std::string_view text) {
@@ -28,7 +27,7 @@ void problem_selection::update(const problem_map& found, instant now) {
     selected_.clear();
     for (const auto& [key, one] : lasting) {
       selected_[one->key] = {std::string{to_string(one->kind)}, std::string{one->subject_type}, shortened(one->subject),
-                             shortened(without_secrets(one->message)), one->since_ms};
+                             shortened(one->summary), one->since_ms};
     }
   }
   if (due_at_ != instant_never || found.is_same_as(candidates_)) return;
@@ -40,4 +39,4 @@ std::vector<reported_problem> problem_selection::selected() const {
   return selected_ | std::views::values | std::ranges::to<std::vector>();
 }
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -8,7 +8,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/services/problems/problem.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 
 /// Selects the problems that a replica puts into its report. Each change of a report is sent to all replicas and
 /// stored by them. So a problem is added only once it has lasted for `interval`, but is removed as soon as it ends.
@@ -30,4 +30,4 @@ class problem_selection {
   std::map<std::string, reported_problem> selected_;  ///< by `problem::key`
 };
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -8,9 +8,9 @@
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/services/problems/promises.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 
-using observation::for_each_changed;
+using deployment::observation::for_each_changed;
 
 namespace {
 
@@ -41,25 +41,25 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   }
   const auto add_node = [&](auto name, const auto*) { nodes.emplace(name); };
   for_each_changed(previous.grid.activity.nodes, grid.activity.nodes, add_node);
-  for_each_changed(previous.grid.complaints, grid.complaints, add_node);
+  for_each_changed(previous.grid.problem_reports, grid.problem_reports, add_node);
   for_each_changed(previous.grid.missing_changes, grid.missing_changes, add_node);
   for_each_changed(previous.grid.stored_revocations, grid.stored_revocations, add_node);
-  for_each_changed(previous.grid.rivals, grid.rivals, add_node);
+  for_each_changed(previous.grid.name_conflicts, grid.name_conflicts, add_node);
   for_each_changed(previous.grid.refusals, grid.refusals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   if (own_address_in(previous) != own_address_in(state_)) {
     // Examine all lost agents again, because their problem texts depend on whether this replica has its address.
     for_each_changed(agents::lost_agents{}, state_.lost_agents, add_node);
   }
-  observation::for_each_difference(previous.services.hosts, state_.services.hosts,
-                                   [&](const auto* before, const auto* after) {
-                                     if (before != nullptr && examine_address(*before->value)) {
-                                       nodes.insert(before->value->name);
-                                     }
-                                     if (after != nullptr && examine_address(*after->value)) {
-                                       nodes.insert(after->value->name);
-                                     }
-                                   });
+  deployment::observation::for_each_difference(previous.services.hosts, state_.services.hosts,
+                                               [&](const auto* before, const auto* after) {
+                                                 if (before != nullptr && examine_address(*before->value)) {
+                                                   nodes.insert(before->value->name);
+                                                 }
+                                                 if (after != nullptr && examine_address(*after->value)) {
+                                                   nodes.insert(after->value->name);
+                                                 }
+                                               });
   for (const auto& name : nodes) {
     set_findings("node", name, examine_node_here(name));
     add_groups(groups_of_node_, name);
@@ -72,7 +72,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
     const auto* group = state_.stored.find_replica_group(id);
     set_findings("group", id, group != nullptr ? examine_group_here(*group) : findings{});
   }
-  observation::for_each_difference(
+  deployment::observation::for_each_difference(
       previous.services.by_name, state_.services.by_name, [&](const auto* before, const auto* after) {
         if (before != nullptr && (after == nullptr || before->value.name != after->value.name)) {
           this->set_findings("service", before->value.name, {});
@@ -85,13 +85,13 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   return std::exchange(events_, {});
 }
 
-bool problem_tracker::is_unmoved(const std::string& node) const {
+bool problem_tracker::is_unmigrated(const std::string& node) const {
   return state_.migration_problem && groups_of_node_.contains(node) && state_.grid.nodes.find(node) == nullptr;
 }
 
 findings problem_tracker::examine_node_here(const std::string& name) const {
   const bool is_lost = state_.lost_agents.get(name) != nullptr;
-  auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmoved(name), is_lost, state_.grid,
+  auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmigrated(name), is_lost, state_.grid,
                             own_address_in(state_));
   const auto* host = state_.services.find_host(name);
   if (auto lost = host != nullptr ? examine_address(*host) : std::nullopt) found.push_back(*std::move(lost));
@@ -100,7 +100,7 @@ findings problem_tracker::examine_node_here(const std::string& name) const {
 
 findings problem_tracker::examine_group_here(const catalog::replica_group& group) const {
   for (const auto& member : group.deployed_members) {
-    if (is_unmoved(member.entry.node)) return {};
+    if (is_unmigrated(member.entry.node)) return {};
   }
   return examine_group(group, state_.stored, state_.grid, state_.services.find(group.id()));
 }
@@ -109,24 +109,25 @@ findings problem_tracker::examine_service_here(const services::service& service)
   auto found = examine_service(service, state_.stored, state_.grid);
   if (found.empty() || !state_.migration_problem) return found;
   for (const auto& instance : service.instances) {
-    if (is_unmoved(instance.value.node)) return {};
+    if (is_unmigrated(instance.value.node)) return {};
   }
   return found;
 }
 
 void problem_tracker::update_move() {
-  std::vector<std::string> unmoved;
+  std::vector<std::string> unmigrated;
   for (const auto& [node, groups] : groups_of_node_) {
-    if (!is_unmoved(node)) continue;
+    if (!is_unmigrated(node)) continue;
     const bool has_left = state_.grid.seen_nodes.find(node) != nullptr;
-    unmoved.push_back(fmt::format("'{}'{}", node, has_left ? " (it has returned to IceGrid, or is down)" : ""));
+    unmigrated.push_back(fmt::format("'{}'{}", node, has_left ? " (it has returned to IceGrid, or is down)" : ""));
   }
-  const auto& trouble = *state_.migration_problem;
-  auto text = fmt::format("these nodes have not moved from IceGrid: {}{}{}", fmt::join(unmoved, ", "),
-                          trouble.empty() ? "" : "; ", trouble);
-  if (unmoved.empty()) {
-    text = fmt::format("all nodes have moved, {} restart each replica without Muster.Registry.IceGrid.Locator",
-                       trouble.empty() ? "so stop IceGrid, and" : "but " + trouble + "; if you can accept that,");
+  const auto& migration_problem = *state_.migration_problem;
+  auto text = fmt::format("these nodes have not moved from IceGrid: {}{}{}", fmt::join(unmigrated, ", "),
+                          migration_problem.empty() ? "" : "; ", migration_problem);
+  if (unmigrated.empty()) {
+    text = fmt::format(
+        "all nodes have moved, {} restart each replica without Muster.Registry.IceGrid.Locator",
+        migration_problem.empty() ? "so stop IceGrid, and" : "but " + migration_problem + "; if you can accept that,");
   }
   set_findings("grid", "IceGrid", {{kind::icegrid_move, std::move(text)}});
 }
@@ -174,7 +175,7 @@ void problem_tracker::update_applications(const observed_state& previous, names&
     count_on_node(adapter->entry.node, adapter->entry.replica_group, step);
   };
   const auto follow = [](const auto& before, const auto& after, const auto& count_record) {
-    observation::for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
+    deployment::observation::for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
       count_record(record, 1);
       count_record(old_record, -1);
     });
@@ -194,7 +195,8 @@ void problem_tracker::set_findings(std::string_view subject_type, std::string_vi
       if (known == nullptr) continue;
       log(severity::info, "problem_ended", *known);
       problems_.erase(key);
-    } else if (known == nullptr || known->message != current->message) {
+    } else if (known == nullptr || known->summary != current->summary ||
+               known->secret_detail != current->secret_detail) {
       const catalog::ref<problem> record{
           new problem{key, *current, subject_type, subject, known != nullptr ? known->since_ms : now_ms_}};
       if (known == nullptr) log(severity::warning, "problem_found", *record);
@@ -208,7 +210,7 @@ void problem_tracker::log(severity level, std::string_view name, const problem& 
   if (changed.kind < kind::replica_unreachable || changed.kind == kind::application_invalid) return;
   auto& entry =
       events_.emplace_back(level, name).with("kind", to_string(changed.kind)).with("subject", changed.subject);
-  if (level == severity::warning) entry.with("message", changed.message);
+  if (level == severity::warning) entry.with("message", changed.message_with_secrets());
 }
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -8,17 +8,17 @@
 #include <vector>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/services/agents/roster.hpp"
+#include "muster/grid/services/agents/known_agents.hpp"
 #include "muster/grid/services/problems/findings.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 
 /// The parts of a replica's published state in which the tracker looks for problems.
 struct observed_state {
   catalog::state stored;
   deployment::grid_state grid;
   std::vector<replica_view> replicas;
-  services::view services{};
+  view services{};
   agents::lost_agents lost_agents{};
   /// Set only during a migration from IceGrid; the string is empty if the migration has no problem.
   std::optional<std::string> migration_problem{};
@@ -42,7 +42,7 @@ class problem_tracker {
   void update_applications(const observed_state& previous, names& nodes, names& groups);
   /// Whether the node may not have been migrated from IceGrid yet. This grid then does not know the state of its
   /// servers.
-  [[nodiscard]] bool is_unmoved(const std::string& node) const;
+  [[nodiscard]] bool is_unmigrated(const std::string& node) const;
   [[nodiscard]] findings examine_service_here(const services::service& service) const;
   [[nodiscard]] findings examine_node_here(const std::string& name) const;
   [[nodiscard]] findings examine_group_here(const catalog::replica_group& group) const;
@@ -60,4 +60,4 @@ class problem_tracker {
   std::vector<event> events_;
 };
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

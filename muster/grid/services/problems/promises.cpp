@@ -8,7 +8,7 @@
 
 #include "muster/base/shell_word.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 namespace {
 
 // Each promise, in the words that a message uses if it does not hold.
@@ -28,7 +28,7 @@ class promise_judge {
       : replica_{replica}, replicas_{replicas}, observer_{observer} {}
 
   /// The grid accepts changes if it has a master, and that master has enough slaves. A master that cannot store a
-  /// change, or may have been replaced, reports that as its trouble.
+  /// change, or may have been replaced, reports that in its status message.
   void judge_changes() {
     if (replica_.lacks_master()) return explain_missing_master();
     const auto slaves = static_cast<std::size_t>(std::ranges::count_if(replicas_, &replica_view::is_active)) - 1;
@@ -55,7 +55,7 @@ class promise_judge {
   }
 
   /// A slave takes over if all replicas use the arbiter, and enough slaves are left for the new master. A replica that
-  /// cannot use the arbiter's record reports that as its trouble.
+  /// cannot use the arbiter's record reports that in its status message.
   void judge_failover() {
     const auto with_arbiter = std::ranges::find_if(replicas_, has_arbiter);
     if (with_arbiter == replicas_.end() || !replica_.settings.contains(arbiter_setting)) return;
@@ -137,7 +137,7 @@ class promise_judge {
       if (++count > node_reports_max) break;
       const auto tried = node.value.ports.find(replica_.name);
       if (tried == node.value.ports.end()) continue;
-      const bool is_client_port = tried->second == node_protocol::replica_port::client;
+      const bool is_client_port = tried->second == node::protocol::replica_port::client;
       callers[fmt::format("at its {} port by node", is_client_port ? "client" : "internal")].insert(node.name);
     }
     std::vector<std::string> out;
@@ -180,4 +180,4 @@ findings judge_promises(const replica_view& replica, const std::vector<replica_v
   return std::move(judge).take();
 }
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -5,7 +5,7 @@
 
 #include "muster/grid/services/problems/findings.hpp"
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 
 /// The key of `replica_view::settings` whose value is the kind of the arbiter, or empty.
 inline constexpr const char* arbiter_setting = "Muster.Registry.Arbiter";
@@ -17,4 +17,4 @@ inline constexpr const char* arbiter_setting = "Muster.Registry.Arbiter";
 [[nodiscard]] findings judge_promises(const replica_view& replica, const std::vector<replica_view>& replicas,
                                       const deployment::grid_state& grid, own_address observer = own_address::present);
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

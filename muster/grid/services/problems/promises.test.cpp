@@ -3,10 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace muster::problems {
+namespace muster::grid::services::problems {
 namespace {
 
-using node_protocol::replica_port;
+using node::protocol::replica_port;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -28,7 +28,7 @@ struct the_promises : ::testing::Test {
     std::vector<std::string> out;
     for (const auto& replica : replicas) {
       for (const auto& found : judge_promises(replica, replicas, grid)) {
-        out.push_back(std::string{to_string(found.kind)} + ": " + found.message);
+        out.push_back(std::string{to_string(found.kind)} + ": " + found.summary);
       }
     }
     return out;
@@ -109,4 +109,4 @@ TEST_F(the_promises, do_not_advise_to_promote_a_slave_that_refuses_a_running_mas
 }
 
 }  // namespace
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -3,22 +3,25 @@
 #include <string>
 #include <string_view>
 
-/// Removes the details that may contain secrets from a failure's message, for readers who may not see them.
+/// Keeps the details that may contain secrets apart from the rest of a failure's message.
 ///
-/// A rollout stores its failure as a single text, which replicas of other versions also redact. So markers in the text
-/// show where the details begin. These markers are part of the stored format, and must never be reworded.
-namespace muster::problems {
+/// An error, a rollout's record and a replica's report have only one text for a failure, which replicas of other
+/// versions also read. `write_failure` and `read_failure` convert between that text and its parts.
+namespace muster::grid::services::problems {
 
-/// Each of these markers precedes a cause that may quote the values of a descriptor or a configuration.
-inline constexpr std::string_view invalid_marker = " is invalid:";
-inline constexpr std::string_view installation_marker = " be installed:";
-inline constexpr std::string_view reload_marker = " rejected a reload:";
+struct failure_message {
+  std::string summary;  ///< for every reader, and for the event log
+  /// A server's output, or a cause that may quote a descriptor or a configuration. Only administrators may see it. It
+  /// continues the summary, so it begins with its own punctuation.
+  std::string secret_detail{};
+};
 
-/// Appends the last lines of a server's output to a message, after a marker.
-[[nodiscard]] std::string with_output(const std::string& message, std::string_view output);
+/// Returns the `secret_detail` that quotes the last lines of a server's output. It is empty if there are none.
+[[nodiscard]] std::string output_detail(std::string_view output);
 
-/// Returns a failure message without the parts that may contain secrets: a server's output, and any cause that follows
-/// one of the `*_marker` texts.
-[[nodiscard]] std::string_view without_secrets(std::string_view message);
+/// Joins the parts. Leaves out a detail whose beginning `read_failure` would not find, because everyone could read it.
+[[nodiscard]] std::string write_failure(const failure_message& failure);
+/// Splits the result of `write_failure`, also if other text has been added around it.
+[[nodiscard]] failure_message read_failure(std::string_view text);
 
-}  // namespace muster::problems
+}  // namespace muster::grid::services::problems

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/grammar.hpp"
 
-namespace muster::descriptor::xml::rules {
+namespace muster::grid::catalog::descriptor::xml::rules {
 namespace {
 
 std::shared_ptr<IceGrid::LoadBalancingPolicy> read_policy(element_reader& reader) {
@@ -123,4 +123,4 @@ void directory(element_reader& reader, scope context) {
   context.distribution->directories.push_back(reader.read_text(context));
 }
 
-}  // namespace muster::descriptor::xml::rules
+}  // namespace muster::grid::catalog::descriptor::xml::rules

@@ -4,7 +4,7 @@
 
 /// The limits of the XML reader, which keep its time and memory small for any input. docs/reference/grid-guarantees.md
 /// lists them.
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 inline constexpr std::size_t mebibyte = std::size_t{1} << 20U;
 
@@ -29,4 +29,4 @@ inline constexpr std::size_t declarations_max = 1'000;
 inline constexpr std::size_t entity_bytes_max = 4 * mebibyte;
 inline constexpr int entity_factor_max = 2;
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

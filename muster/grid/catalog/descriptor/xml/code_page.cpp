@@ -6,7 +6,7 @@
 
 #include <iconv.h>
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 // The two values in `XML_Encoding::map` that are not code points.
@@ -47,4 +47,4 @@ int describe_code_page(void* /*unused*/, const char* name, XML_Encoding* descrip
   return XML_STATUS_OK;
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/descriptor/xml/bounds.hpp"
 #include "muster/grid/catalog/descriptor/xml/grammar.hpp"
 
-namespace muster::descriptor::xml::rules {
+namespace muster::grid::catalog::descriptor::xml::rules {
 namespace {
 
 Ice::Identity parse_identity(element_reader& reader, const std::string& text) {
@@ -137,4 +137,4 @@ void database_property(element_reader& reader, scope context) {
   reader.read_children(context);
 }
 
-}  // namespace muster::descriptor::xml::rules
+}  // namespace muster::grid::catalog::descriptor::xml::rules

@@ -2,11 +2,11 @@
 
 #include <cstdint>
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 enum class content_form : std::uint8_t {
   bytes,         ///< the file as it was saved; its byte order mark or XML declaration gives the encoding
   decoded_text,  ///< UTF-8, such as a JSON string; the encoding in the XML declaration no longer applies
 };
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -13,7 +13,7 @@
 #include "muster/grid/catalog/descriptor/xml/code_page.hpp"
 #include "muster/grid/catalog/descriptor/xml/expat.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 // Use the 64-bit functions with Expat 2.9 or later. It deprecates the older ones, whose results have only 32 bits on
@@ -288,4 +288,4 @@ result<document> parse_document(std::string_view file, std::string_view content,
   return tree_builder{file, content, form}.build();
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

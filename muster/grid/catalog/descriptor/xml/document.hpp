@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/descriptor/xml/content_form.hpp"
 #include "muster/grid/catalog/descriptor/xml/position.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 /// An element of an XML file. The text between two tags is a child without a name.
 struct element {
@@ -33,4 +33,4 @@ struct document {
 [[nodiscard]] result<document> parse_document(std::string_view file, std::string_view content,
                                               content_form form = content_form::bytes);
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

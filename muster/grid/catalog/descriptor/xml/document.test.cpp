@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/memory_files.test.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 using ::testing::HasSubstr;
@@ -92,4 +92,4 @@ TEST(xml_document, bounds_the_copies_of_a_default_attribute) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

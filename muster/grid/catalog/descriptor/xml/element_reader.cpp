@@ -4,7 +4,7 @@
 
 #include <fmt/ranges.h>
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 /// Whether this is a namespace or schema attribute. XML editors add such attributes, so they are accepted and ignored.
@@ -82,4 +82,4 @@ std::string element_reader::read_text(scope context) {
   return text;
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -8,7 +8,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/traversal.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 /// Gives a *rule* access to the attributes and the content of one XML element. A rule is the function in grammar.hpp
 /// that handles this kind of element. The rule first asks for every attribute that it knows, and then calls
@@ -54,4 +54,4 @@ class element_reader {
   bool takes_any_attribute_{};
 };
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

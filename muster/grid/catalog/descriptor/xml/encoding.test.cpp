@@ -5,7 +5,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/memory_files.test.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 using ::testing::ContainsRegex;
@@ -128,4 +128,4 @@ TEST(xml_encoding, does_not_shift_the_line_and_column_of_an_error) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

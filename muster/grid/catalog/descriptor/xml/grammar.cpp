@@ -6,7 +6,7 @@
 
 #include <fmt/ranges.h>
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 /// Where an element is allowed.
@@ -131,4 +131,4 @@ void read_element(element_reader& reader, const scope& context) {
                 fmt::join(allowed, ", "));
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

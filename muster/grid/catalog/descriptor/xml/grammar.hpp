@@ -3,7 +3,7 @@
 #include "muster/grid/catalog/descriptor/xml/element_reader.hpp"
 #include "muster/grid/catalog/descriptor/xml/scope.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 /// Checks that the element is known and allowed in this scope, and calls its function in `rules`.
 void read_element(element_reader& reader, const scope& context);
@@ -42,4 +42,4 @@ void database(element_reader& reader, scope context);
 void database_property(element_reader& reader, scope context);
 
 }  // namespace rules
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -6,7 +6,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/reader.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 using memory_files = std::map<std::string, std::string>;  ///< path -> content
 
@@ -44,4 +44,4 @@ inline std::string repeated(std::string_view part, std::size_t times) {
   return text;
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

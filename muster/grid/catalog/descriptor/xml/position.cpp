@@ -3,7 +3,7 @@
 #include "muster/base/format.hpp"
 #include "muster/base/utf8.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 position position_after(std::string_view text, position start) {
   char previous = 0;
@@ -30,4 +30,4 @@ std::string excerpt(std::string_view text) {
   return fmt::format("{}{}", line.substr(0, size), size < line.size() ? "..." : "");
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 /// A place in a file. Both numbers begin at 1; a column is one character.
 struct position {
@@ -24,4 +24,4 @@ struct position {
 /// The characters that XML calls white space.
 inline constexpr std::string_view white_space = " \t\r\n";
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/traversal.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 options options_from(std::span<const std::string> words) {
   options read_options;
@@ -21,4 +21,4 @@ result<loaded_application> read_application(const std::string& path, const file_
   return traversal{read_file, read_options}.read(path);
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

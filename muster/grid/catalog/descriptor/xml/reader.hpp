@@ -13,7 +13,7 @@
 #include "muster/grid/catalog/descriptor/xml/content_form.hpp"
 #include "muster/grid/catalog/descriptor/xml/source_map.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 struct source_file {
   std::string identity;  ///< the same for all paths to one file; used to detect a cycle of includes
@@ -53,4 +53,4 @@ struct loaded_application {
 [[nodiscard]] result<loaded_application> read_application(const std::string& path, const file_source& read_file,
                                                           const options& read_options = {});
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -9,7 +9,7 @@
 #include "muster/grid/catalog/descriptor/xml/bounds.hpp"
 #include "muster/grid/catalog/descriptor/xml/memory_files.test.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 using ::testing::ElementsAre;
@@ -140,4 +140,4 @@ TEST(xml_reader, limits_the_depth_number_and_size_of_includes) {
 }
 
 }  // namespace
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

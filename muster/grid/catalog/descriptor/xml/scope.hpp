@@ -6,7 +6,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 /// Points to the descriptors that the enclosing XML elements fill. For example, `node` is null outside a `<node>`.
 ///
@@ -42,4 +42,4 @@ struct scope {
   }
 };
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -4,7 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/xml/grammar.hpp"
 
-namespace muster::descriptor::xml::rules {
+namespace muster::grid::catalog::descriptor::xml::rules {
 namespace {
 
 void read_communicator(element_reader& reader, scope context, IceGrid::CommunicatorDescriptor& communicator) {
@@ -83,4 +83,4 @@ void option(element_reader& reader, scope context) { context.server->options.pus
 
 void environment(element_reader& reader, scope context) { context.server->envs.push_back(reader.read_text(context)); }
 
-}  // namespace muster::descriptor::xml::rules
+}  // namespace muster::grid::catalog::descriptor::xml::rules

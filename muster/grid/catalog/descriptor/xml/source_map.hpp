@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/descriptor/application_part.hpp"
 #include "muster/grid/catalog/descriptor/xml/position.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 /// Records the file and position of each part of an application, so that errors in the expansion of templates and
 /// variables can name a position.
@@ -37,4 +37,4 @@ class source_map {
   std::map<application_part, place> places_;
 };
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

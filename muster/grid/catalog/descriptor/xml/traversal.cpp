@@ -1,13 +1,16 @@
 #include "muster/grid/catalog/descriptor/xml/traversal.hpp"
 
+#include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <sstream>
 
+#include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/descriptor/xml/bounds.hpp"
 #include "muster/grid/catalog/descriptor/xml/element_reader.hpp"
 #include "muster/grid/catalog/descriptor/xml/grammar.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 namespace {
 
 /// Whether the qualifier of a `<target>` name matches the current place. In `Shop.node1.debug`, the qualifier
@@ -32,6 +35,17 @@ bool matches_target(std::string_view selected, std::string_view target, const sc
   return selected.empty() || (selected.ends_with('.') && matches_qualifier(selected, context));
 }
 
+/// Returns the variables that no text of the application refers to as `${NAME}`.
+std::map<std::string, std::string> unused_variables(const IceGrid::ApplicationDescriptor& application,
+                                                    std::map<std::string, std::string> variables) {
+  if (variables.empty()) return variables;
+  const auto texts = encode(application) | std::ranges::to<std::string>();  // the encoding holds each text as it is
+  for (const auto part : std::views::split(texts, std::string_view{"${"}) | std::views::drop(1)) {
+    variables.erase(std::string{part.begin(), std::ranges::find(part, '}')});
+  }
+  return variables;
+}
+
 }  // namespace
 
 result<loaded_application> traversal::read(const std::string& path) {
@@ -52,11 +66,14 @@ result<loaded_application> traversal::read(const std::string& path) {
       warnings_.push_back(fmt::format("{}: the target '{}' matches no <target> element", path, target));
     }
   }
-  for (const auto& [name, value] : read_options_.variables) {
-    if (name != "target" || !skipped_targets_.contains(value)) continue;
-    unknown_targets.push_back("target=" + value);
-    warnings_.push_back(
-        fmt::format("{0}: 'target={1}' sets a variable; write only '{1}' to select that target", path, value));
+  for (const auto& [name, value] : unused_variables(*application_, read_options_.variables)) {
+    if (name == "target" && skipped_targets_.contains(value)) {
+      unknown_targets.push_back("target=" + value);
+      warnings_.push_back(
+          fmt::format("{0}: 'target={1}' sets a variable; write only '{1}' to select that target", path, value));
+    } else {
+      warnings_.push_back(fmt::format("{}: the descriptor does not use the variable '{}'", path, name));
+    }
   }
   return loaded_application{*std::move(application_), std::move(warnings_), std::move(sources_),
                             std::move(unknown_targets)};
@@ -206,4 +223,4 @@ void traversal::visit_include(element_reader& reader, const scope& context) {
   visit_file({std::move(path), file->identity, std::move(targets), reader.start(), target_bytes}, *file, context);
 }
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

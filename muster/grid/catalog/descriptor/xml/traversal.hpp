@@ -12,7 +12,7 @@
 #include "muster/grid/catalog/descriptor/xml/reader.hpp"
 #include "muster/grid/catalog/descriptor/xml/scope.hpp"
 
-namespace muster::descriptor::xml {
+namespace muster::grid::catalog::descriptor::xml {
 
 class element_reader;
 
@@ -72,4 +72,4 @@ class traversal {
   std::optional<error> error_;
 };
 
-}  // namespace muster::descriptor::xml
+}  // namespace muster::grid::catalog::descriptor::xml

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
-namespace muster::os {
+namespace muster::grid::front_end::dns {
 namespace {
 
 msghdr header_for(return_path& path, iovec& data) {
@@ -69,4 +69,4 @@ void datagram_batch::send_replies(int socket) {
   replies_.clear();
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::front_end::dns

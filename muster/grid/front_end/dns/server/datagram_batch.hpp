@@ -8,7 +8,7 @@
 #include <vector>
 #include "muster/base/bytes.hpp"
 
-namespace muster::os {
+namespace muster::grid::front_end::dns {
 
 inline constexpr std::size_t query_bytes_max = 1500;
 
@@ -41,4 +41,4 @@ class datagram_batch {
   std::vector<std::pair<return_path, bytes>> replies_;  ///< at most `size_max`
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::front_end::dns

@@ -7,7 +7,7 @@
 #include "muster/net/sockets.hpp"
 #include "muster/os/entropy.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 namespace {
 
 /// How long a query may wait. It is less than the five seconds after which resolvers give up.
@@ -15,7 +15,7 @@ constexpr duration dns_wait_max = std::chrono::seconds{3};
 constexpr duration dns_wake_interval = std::chrono::milliseconds{100};
 
 /// Replaces the DNS server's host with one IP address at which it answers, for the zone's name server.
-config::service_settings with_own_address(config::service_settings settings) {
+daemon::service_settings with_own_address(daemon::service_settings settings) {
   auto& host = settings.dns.host;
   if (host.empty()) return settings;
   host = net::listening_addresses(host).value_or(std::vector{host}).front();
@@ -30,25 +30,25 @@ config::service_settings with_own_address(config::service_settings settings) {
 
 }  // namespace
 
-dns_front_end::dns_front_end(const config::service_settings& settings, ports backend)
+dns_front_end::dns_front_end(const daemon::service_settings& settings, ports backend)
     : backend_{std::move(backend)},
       immediate_responder_{with_own_address(settings), os::entropy_seed()},
       deferred_responder_{with_own_address(settings), os::entropy_seed()} {
   strand_.at_turn_end([this] { turn(); });
 }
 
-result<std::unique_ptr<os::dns_server>> dns_front_end::listen(const config::dns_settings& wanted, os::full_port_log log,
-                                                              os::passed_sockets* inherited) {
-  return os::dns_server::start({.host = wanted.host,
-                                .port = wanted.port,
-                                .stream_networks = wanted.networks,
-                                .inherited = inherited,
-                                .log = std::move(log)},
-                               std::bind_front(&dns_front_end::take, this));
+result<std::unique_ptr<dns_server>> dns_front_end::listen(const daemon::dns_settings& wanted, daemon::full_port_log log,
+                                                          daemon::passed_sockets* inherited) {
+  return dns_server::start({.host = wanted.host,
+                            .port = wanted.port,
+                            .stream_networks = wanted.networks,
+                            .inherited = inherited,
+                            .log = std::move(log)},
+                           std::bind_front(&dns_front_end::take, this));
 }
 
 bytes dns_front_end::take(byte_view query, const config::ip_address& sender, bool is_stream,
-                          const os::dns_server::postponer& postpone) {
+                          const dns_server::postponer& postpone) {
   const auto over = is_stream ? carrier::tcp : carrier::udp;
   std::set<services::wake_request> asleep;  // unused here: `turn` starts each service once for all waiting queries
   if (auto reply = answer(immediate_responder_, {query, sender, over}, asleep)) return *std::move(reply);
@@ -94,4 +94,4 @@ void dns_front_end::turn() {
                                    : std::min(waiting_.front().deadline, strand_.now() + dns_wake_interval));
 }
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

@@ -10,7 +10,7 @@
 #include "muster/grid/front_end/dns/server/dns_server.hpp"
 #include "muster/os/strand.hpp"
 
-namespace muster::dns {
+namespace muster::grid::front_end::dns {
 
 /// Answers DNS queries, at a replica or at an agent. A query waits while an agent fetches its service, or while an
 /// on-demand service starts. After three seconds it gets SERVFAIL, which resolvers retry.
@@ -29,15 +29,15 @@ class dns_front_end {
     std::function<bool()> is_stale{[] { return false; }};
   };
 
-  dns_front_end(const config::service_settings& settings, ports backend);
+  dns_front_end(const daemon::service_settings& settings, ports backend);
   dns_front_end(const dns_front_end&) = delete;
   dns_front_end& operator=(const dns_front_end&) = delete;
   ~dns_front_end() { stop(); }
 
   /// Opens the DNS port. Destroy the returned server before this front end.
-  [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted,
-                                                               os::full_port_log log,
-                                                               os::passed_sockets* inherited = nullptr);
+  [[nodiscard]] result<std::unique_ptr<dns_server>> listen(const daemon::dns_settings& wanted,
+                                                           daemon::full_port_log log,
+                                                           daemon::passed_sockets* inherited = nullptr);
   /// Retries the waiting queries against the current services. Any thread may call it.
   void wake();
   void stop() { strand_.stop(); }
@@ -52,12 +52,12 @@ class dns_front_end {
     bytes query;
     config::ip_address sender;
     carrier over;
-    os::dns_server::late_reply reply;
+    dns_server::late_reply reply;
     instant deadline;
   };
 
   [[nodiscard]] bytes take(byte_view query, const config::ip_address& sender, bool is_stream,
-                           const os::dns_server::postponer& postpone);
+                           const dns_server::postponer& postpone);
   /// Returns the reply, or nullopt if the query must wait. Adds any on-demand services that it waits for to `asleep`.
   [[nodiscard]] std::optional<bytes> answer(responder& zone, const question& asked,
                                             std::set<services::wake_request>& asleep) const;
@@ -71,4 +71,4 @@ class dns_front_end {
   os::strand strand_{{.name = "dns waiting"}};
 };
 
-}  // namespace muster::dns
+}  // namespace muster::grid::front_end::dns

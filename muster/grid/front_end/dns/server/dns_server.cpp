@@ -19,7 +19,7 @@
 #include "muster/grid/front_end/dns/server/datagram_batch.hpp"
 #include "muster/os/thread_start.hpp"
 
-namespace muster::os {
+namespace muster::grid::front_end::dns {
 namespace {
 
 namespace asio = boost::asio;
@@ -33,11 +33,12 @@ constexpr std::chrono::seconds dns_stream_timeout{10};
 /// Calls the handler, and keeps the queries that it postpones. Only the server's thread uses it.
 class dns_dispatcher {
  public:
-  dns_dispatcher(dns_server::handler answer, std::size_t waiting_max, full_port_log& log, asio::io_context& context)
+  dns_dispatcher(dns_server::handler answer, std::size_t waiting_max, daemon::full_port_log& log,
+                 asio::io_context& context)
       : answer_{std::move(answer)},
         waiting_max_{waiting_max},
         log_{log},
-        inbox_{std::make_shared<loop_inbox>(context)} {}
+        inbox_{std::make_shared<daemon::loop_inbox>(context)} {}
   dns_dispatcher(const dns_dispatcher&) = delete;
   dns_dispatcher& operator=(const dns_dispatcher&) = delete;
   ~dns_dispatcher() { inbox_->close(); }
@@ -75,8 +76,8 @@ class dns_dispatcher {
 
   const dns_server::handler answer_;
   const std::size_t waiting_max_;
-  full_port_log& log_;
-  const std::shared_ptr<loop_inbox> inbox_;
+  daemon::full_port_log& log_;
+  const std::shared_ptr<daemon::loop_inbox> inbox_;
   std::unordered_map<std::uint64_t, std::function<void(bytes)>> waiting_;
   std::uint64_t last_id_{0};
 };
@@ -87,7 +88,7 @@ class dns_stream;
 struct stream_pool {
   std::set<dns_stream*> open;
   /// The sockets for the next process; set once a reload begins. Each connection moves its socket here when it is idle.
-  std::optional<std::vector<file_descriptor>> handed_over;
+  std::optional<std::vector<os::file_descriptor>> handed_over;
 };
 
 /// A TCP connection. Each message has a two-byte length prefix.
@@ -156,16 +157,16 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
 
 class asio_dns_server final : public dns_server {
  public:
-  asio_dns_server(const options& settings, net::listening_sockets sockets, std::vector<file_descriptor> connections,
+  asio_dns_server(const options& settings, net::listening_sockets sockets, std::vector<os::file_descriptor> connections,
                   handler answer)
       : networks_{settings.stream_networks},
         log_{settings.log},
         port_{sockets.port},
         acceptor_{context_, std::move(sockets.streams), std::bind_front(&asio_dns_server::start_stream, this)},
         dispatcher_{std::move(answer), settings.waiting_max, log_, context_} {
-    for (auto& connection : connections) start_stream(to_asio<tcp::socket>(context_, std::move(connection)));
+    for (auto& connection : connections) start_stream(daemon::to_asio<tcp::socket>(context_, std::move(connection)));
     for (auto& socket : sockets.datagrams) {
-      await_datagrams(datagrams_.emplace_back(to_asio<udp::socket>(context_, std::move(socket))));
+      await_datagrams(datagrams_.emplace_back(daemon::to_asio<udp::socket>(context_, std::move(socket))));
     }
     thread_ = os::start_thread<std::jthread>("dns", [this] { context_.run(); });
   }
@@ -173,7 +174,7 @@ class asio_dns_server final : public dns_server {
 
   std::uint16_t port() const noexcept override { return port_; }
 
-  void hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) override {
+  void hand_over(std::chrono::steady_clock::time_point deadline, daemon::passed_sockets& out) override {
     asio::post(context_, [this, deadline] {
       streams_.handed_over = acceptor_.release();
       for (auto* stream : streams_.open) stream->hand_over_if_idle();
@@ -197,7 +198,7 @@ class asio_dns_server final : public dns_server {
 
   void start_stream(tcp::socket socket) {
     error_code failure;
-    const auto sender = to_ip_address(socket.remote_endpoint(failure).address());
+    const auto sender = daemon::to_ip_address(socket.remote_endpoint(failure).address());
     if (failure || !is_in_any(networks_, sender)) return;
     if (streams_.open.size() >= dns_streams_max) return log_.write_connections(dns_streams_max);
     std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, streams_)->await_query();
@@ -217,7 +218,7 @@ class asio_dns_server final : public dns_server {
     is_in_batch_ = true;
     for (std::size_t i = 0; i < count; ++i) {
       const auto& path = batch_.path(i);
-      dispatcher_.dispatch(batch_.query(i), to_ip_address(path.sender.address()), /*is_stream=*/false,
+      dispatcher_.dispatch(batch_.query(i), daemon::to_ip_address(path.sender.address()), /*is_stream=*/false,
                            [this, path, socket](bytes reply) {
                              batch_.add_reply(path, std::move(reply));
                              if (!is_in_batch_) batch_.send_replies(socket);
@@ -229,13 +230,13 @@ class asio_dns_server final : public dns_server {
   }
 
   const std::vector<config::ip_network> networks_;
-  full_port_log log_;
+  daemon::full_port_log log_;
   const std::uint16_t port_;
   stream_pool streams_;
   datagram_batch batch_;
   bool is_in_batch_{false};
   asio::io_context context_{1};
-  accept_loop acceptor_;
+  daemon::accept_loop acceptor_;
   std::list<udp::socket> datagrams_;
   asio::steady_timer poll_timer_{context_};
   dns_dispatcher dispatcher_;  ///< holds sockets, so it must be destroyed before `context_`
@@ -245,7 +246,7 @@ class asio_dns_server final : public dns_server {
 }  // namespace
 
 result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, handler answer) {
-  passed_sockets none;
+  daemon::passed_sockets none;
   auto& inherited = settings.inherited != nullptr ? *settings.inherited : none;
   auto opened = inherited.listen(settings.host, settings.port, net::protocols::tcp_and_udp);
   if (!opened) return fail(opened.error());
@@ -253,4 +254,4 @@ result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, h
   return std::make_unique<asio_dns_server>(settings, *std::move(opened), std::move(connections), std::move(answer));
 }
 
-}  // namespace muster::os
+}  // namespace muster::grid::front_end::dns

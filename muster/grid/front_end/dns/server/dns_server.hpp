@@ -13,7 +13,7 @@
 #include "muster/grid/daemon/passed_sockets.hpp"
 #include "muster/grid/daemon/port_budget.hpp"
 
-namespace muster::os {
+namespace muster::grid::front_end::dns {
 
 /// The sockets of a DNS server, for UDP and TCP, with one thread of its own.
 class dns_server {
@@ -36,8 +36,8 @@ class dns_server {
     std::uint16_t port{0};
     std::vector<config::ip_network> stream_networks;  ///< only these networks may connect over TCP
     std::size_t waiting_max{1024};
-    passed_sockets* inherited{nullptr};  ///< the server takes over the sockets that have its address
-    full_port_log log{};
+    daemon::passed_sockets* inherited{nullptr};  ///< the server takes over the sockets that have its address
+    daemon::full_port_log log{};
   };
 
   /// Opens the sockets and starts the thread. Fails with `unavailable` if the address cannot be opened.
@@ -50,10 +50,10 @@ class dns_server {
   [[nodiscard]] virtual std::uint16_t port() const noexcept = 0;
   /// Before a reload: reads no further query, and waits until the waiting ones are answered, or until `deadline`. Then
   /// it adds its sockets to `out`.
-  virtual void hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) = 0;
+  virtual void hand_over(std::chrono::steady_clock::time_point deadline, daemon::passed_sockets& out) = 0;
 
  protected:
   dns_server() = default;
 };
 
-}  // namespace muster::os
+}  // namespace muster::grid::front_end::dns

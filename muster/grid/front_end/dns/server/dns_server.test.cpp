@@ -10,7 +10,7 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
-namespace muster::os {
+namespace muster::grid::front_end::dns {
 namespace {
 
 /// One query may wait. The handler postpones `wait`, says `full` if it cannot, and echoes everything else.
@@ -94,4 +94,4 @@ TEST_F(dns_sockets, a_reply_may_outlive_the_server) {
 }
 
 }  // namespace
-}  // namespace muster::os
+}  // namespace muster::grid::front_end::dns
