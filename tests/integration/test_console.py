@@ -10,42 +10,18 @@ from selenium.webdriver import ActionChains
 from support.agents import AgentGrid
 from support.api import Api
 from support.arbiters import Etcd
-from support.browser import Browser
 from support.commands import muster, run
+from support.console import ConsoleCase
 from support.descriptors import GATE, XML, adapter, application, group, member, server
 from support.grid import wait_until
-from support.services import ServiceTest, plain_server, ttl, wait_equal
+from support.services import plain_server, ttl, wait_equal
 from support.takeover import KEY, PATIENT, arbiter_properties
 
-IS_CUT = "return [...document.querySelectorAll('html, .sideways, td')].some(e => e.scrollWidth > e.clientWidth)"
+IS_CUT = "return [...document.querySelectorAll('html, td')].some(e => e.scrollWidth > e.clientWidth)"
 PAGES = ("overview", "services", "servers", "nodes", "applications", "replicas", "cluster", "events")
 
 
-class ConsoleTest(ServiceTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.page = cls.enterClassContext(Browser())
-
-    def setUp(self):
-        super().setUp()
-        self.page.resize(1400, 1000)
-
-    def tearDown(self):
-        self.page.get("about:blank")
-        # Exceptions, and violations of the content security policy.
-        self.assertEqual([entry for entry in self.page.get_log("browser") if entry["source"] != "network"], [])
-
-    def open(self, page="", name=""):
-        self.page.get(f"http://127.0.0.1:{self.master.http_port}/ui/#/{page}/{quote(name, safe='')}")
-
-    def start_as_admin(self, node="node1", user="ann"):
-        self.start_replicas()
-        self.node = self.start_node(node)
-        self.open()
-        self.page.click("Log in")
-        self.page.log_in(user, "any")
-        self.page.wait_text("Log out")
-
+class ConsoleTest(ConsoleCase):
     def test_a_login_decides_which_buttons_there_are(self):
         tokens, passwords = self.grid.scratch / "tokens", self.grid.scratch / "passwords"
         token = muster("token", "viewer", "--right", "read", "--file", tokens).split()[0]
@@ -151,7 +127,8 @@ class ConsoleTest(ServiceTest):
         self.page.wait_text("Enable a: done")
         self.open("nodes", "node1")
         self.assertIn("1 running server", self.page.confirm("Drain"))
-        self.page.wait_text(Api(self.master).post("/nodes/node1/drain", status=409))
+        refusal = Api(self.master).post("/nodes/node1/drain", status=409)
+        self.page.wait_text(refusal.replace("--force", "“Drain anyway”"))
         self.agent.register("web-1")
         self.open("services", "web")
         self.page.click("web-1")
@@ -166,11 +143,6 @@ class ConsoleTest(ServiceTest):
         self.page.one("[type=search]").send_keys("ann maintenance")
         self.page.refresh()
         self.page.wait_text("2 of ", ".toolbar")
-
-    def cells(self, table, title):
-        """The texts in one column of a table."""
-        titles = [one.get_property("textContent") for one in self.page.all(f"table[aria-label={table}] th")]
-        return [one.text for one in self.page.all(f"table[aria-label={table}] td:nth-child({titles.index(title) + 1})")]
 
     def test_a_deliberate_restart_is_not_counted_as_a_crash(self):
         self.start_as_admin()
@@ -249,7 +221,7 @@ class ConsoleTest(ServiceTest):
         self.page.wait_text("/a/program/that/is/not/installed", "tbody")
         for width in (400, 1400):
             self.page.resize(width, 800)
-            self.assertFalse(self.page.execute_script(IS_CUT.replace(" .sideways,", "")), width)
+            self.assertFalse(self.page.execute_script(IS_CUT), width)
             self.assertGreater(self.page.one("tbody td").size["width"], 130, width)
 
     def test_an_applications_page_shows_its_running_restart_and_its_failed_update(self):

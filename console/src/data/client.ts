@@ -26,6 +26,12 @@ export function keepLogin(user: string, secret: string): void {
 export const path = (parts: TemplateStringsArray, ...values: string[]): string =>
   String.raw(parts, ...values.map(encodeURIComponent));
 
+/** Appends the parameters that have a value. */
+export function withQuery(target: string, parameters: Record<string, string | undefined>): string {
+  const pairs = Object.entries(parameters).flatMap(([key, value]) => (value ? [path`${key}=${value}`] : []));
+  return `${target}?${pairs.join("&")}`;
+}
+
 export async function open(target: string, options: RequestInit = {}): Promise<Response> {
   const authorization = sessionStorage.getItem("authorization");
   // With "omit", a browser does not answer status 401 with its own login dialog.

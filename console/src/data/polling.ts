@@ -29,18 +29,21 @@ export function usePolling(subject: string, pauseMs: number, begin: () => Step):
   return failure;
 }
 
-/** Gets `target`, and again whenever `revision` has changed. Without a revision it keeps asking. */
-export function useAnswer<Answer>(target: string, revision?: unknown): { answer?: Answer; failure?: string } {
+/**
+ * Gets `target`, and again whenever `revision` has changed. Without a revision it keeps asking, and without
+ * a target it asks nothing.
+ */
+export function useAnswer<Answer>(target: string | false, revision?: unknown): { answer?: Answer; failure?: string } {
   const [answer, setAnswer] = useState<Answer>();
   const wanted = useRef(revision);
   useEffect(() => {
     wanted.current = revision;
   }, [revision]);
-  const failure = usePolling(target, revision === undefined ? 800 : 200, () => {
+  const failure = usePolling(String(target), revision === undefined ? 800 : 200, () => {
     let shown: unknown;
     return async (signal) => {
       const asked = wanted.current;
-      if (asked !== undefined && asked === shown) return;
+      if (!target || (asked !== undefined && asked === shown)) return;
       setAnswer(await call<Answer>(target, { signal }));
       shown = asked;
     };

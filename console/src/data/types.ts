@@ -109,6 +109,8 @@ export interface Rollout {
   kind: string;
   state: string;
   begun: string;
+  id: string | null;
+  changed_since?: boolean;
   switched: number;
   total: number;
   failure: string | null;
@@ -119,6 +121,8 @@ export interface Application {
   name: string;
   version: number;
   revision: number;
+  /** A replica of 0.9.0 sends none. */
+  tag?: string;
   updated: string;
   updated_by: string;
   servers: number;
@@ -130,6 +134,8 @@ export interface Group {
 }
 export interface Change {
   name: string;
+  /** The tag of the application that was compared. */
+  tag?: string;
   warnings: string[];
   outcome: string;
   servers: Record<"added" | "removed" | "changed" | "restarted", string[]>;
@@ -143,10 +149,9 @@ export interface Version {
   deployed: string;
   deployed_by: string;
   current: boolean;
+  rollback_to?: number[] | null;
 }
-export interface Rollback extends Omit<Change, "warnings"> {
-  tag: string;
-}
+export type Rollback = Omit<Change, "warnings">;
 
 export interface Service {
   name: string;

@@ -1,10 +1,10 @@
 import type { ReactElement } from "react";
-import { path, post, remove } from "../data/client";
+import { path, post, remove, withQuery } from "../data/client";
 import { useGrid, useRight, useServerState } from "../data/grid";
 import { href } from "../data/location";
 import { useAnswer } from "../data/polling";
 import type { Application, Rollout } from "../data/types";
-import { Action } from "../parts/action";
+import { Action, allowDown } from "../parts/action";
 import { Card, Empty, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { Shares, tally } from "../parts/state";
@@ -40,19 +40,23 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
   const { applications, problems, servers } = useGrid();
   const rollout = applications.get(name)?.rollout;
   if (!rollout) return null;
-  const actions = problems.has(`rollout_interrupted/application/${name}`) && (
+  const actions = (rollout.waiting || problems.has(`rollout_interrupted/application/${name}`)) && (
     <span className="row">
       <Action
         verb="Resume"
         subject={`the update of ${name}`}
         warning="The remaining servers restart one at a time."
-        run={() => post(path`applications/${name}/resume`)}
+        basis={rollout.id}
+        options={[allowDown]}
+        run={(inputs) => post(withQuery(path`applications/${name}/resume`, inputs))}
       />
       <Action
         verb="Undo"
         subject={`the update of ${name}`}
         warning={`This restarts ${count(rollout.switched, "server")} with the earlier descriptor.`}
-        run={() => post(path`applications/${name}/undo`)}
+        basis={rollout.id}
+        options={[allowDown]}
+        run={(inputs) => post(withQuery(path`applications/${name}/undo`, inputs))}
       />
     </span>
   );
@@ -75,10 +79,10 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
   );
 }
 
-/** Why the application's last rollout has failed, until another one begins. */
+/** Why the application's last rollout has failed, until another one begins or the application changes. */
 function FailedRolloutCard({ name }: { name: string }): ReactElement | null {
   const last = useAnswer<Rollout[]>(path`rollouts?app=${name}`).answer?.at(-1);
-  if (last?.state !== "failed") return null;
+  if (last?.state !== "failed" || last.changed_since) return null;
   return (
     <Card title={`The last ${last.kind} has failed`} aside={<Ago time={last.begun} />}>
       <div className="form">
@@ -132,7 +136,7 @@ export function ApplicationPage({ name }: { name: string }): ReactElement {
   const application = useGrid().applications.get(name);
   if (!application) return <Missing page="applications" name={name} />;
   const removeIt = async (): Promise<void> => {
-    await remove(path`applications/${name}`);
+    await remove(withQuery(path`applications/${name}`, { "if-tag": application.tag }));
     location.hash = href("applications");
   };
   const actions = (
@@ -142,6 +146,7 @@ export function ApplicationPage({ name }: { name: string }): ReactElement {
         subject={name}
         look="danger"
         warning={`This stops ${count(application.servers, "server")} and removes their data. By default, the nodes keep that data for seven days.`}
+        basis={application.tag}
         run={removeIt}
       />
       <DeployLink />

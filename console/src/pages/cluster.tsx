@@ -1,12 +1,16 @@
 import type { ReactElement } from "react";
+import { withQuery } from "../data/client";
 import { useGrid, useValues } from "../data/grid";
+import { useParameter } from "../data/location";
 import { useAnswer } from "../data/polling";
 import type { Key, Member } from "../data/types";
 import { Card, Empty, Failure, Page } from "../parts/layout";
+import { State } from "../parts/state";
 import { type Column, Table } from "../parts/table";
-import { Tags } from "../parts/text";
+import { longestWord, Tags } from "../parts/text";
 
 const keysMax = 2000;
+const nodesMax = 10;
 
 const memberColumns: Column<Member>[] = [
   { title: "Member", value: ({ name }) => name },
@@ -14,17 +18,36 @@ const memberColumns: Column<Member>[] = [
   { title: "Address", value: ({ address }) => address, cell: ({ address }) => <code>{address}</code> },
 ];
 
+function RunsOn({ nodes }: { nodes: string[] }): ReactElement {
+  const { members } = useGrid();
+  const dead = nodes.filter((name) => members.get(name)?.state === "unreachable");
+  return (
+    <>
+      {dead.slice(0, nodesMax).map((name) => (
+        <State key={name} state="unreachable" of={name} />
+      ))}
+      <Tags tags={nodes.filter((name) => !dead.includes(name)).slice(0, nodesMax)} />
+    </>
+  );
+}
+
 const keyColumns: Column<Key>[] = [
   { title: "Key", value: ({ key }) => key },
   { title: "Actors", width: "6rem", value: ({ actors, unreachable = 0 }) => actors - unreachable },
   { title: "Unreachable", width: "8rem", value: ({ unreachable }) => unreachable },
-  { title: "Runs on", value: ({ nodes }) => nodes.join(" "), cell: ({ nodes }) => <Tags tags={nodes.slice(0, 10)} /> },
+  { title: "Runs on", value: ({ nodes }) => nodes.join(" "), cell: ({ nodes }) => <RunsOn nodes={nodes} /> },
   { title: "Messages", value: ({ type }) => type, cell: ({ type }) => <code>{type}</code> },
 ];
 
 function Keys({ title }: { title: "Keys" | "Singletons" }): ReactElement {
   const noun = title.toLowerCase();
-  const { answer, failure } = useAnswer<Key[]>(`cluster/${noun}?limit=${keysMax}`);
+  const [query] = useParameter(noun);
+  const list = (match?: string): string => withQuery(`cluster/${noun}`, { limit: String(keysMax), match });
+  const first = useAnswer<Key[]>(list());
+  // The table filters only the rows that it has, so the replica searches if there are more.
+  const match = title === "Keys" && first.answer?.length === keysMax && longestWord(query);
+  const found = useAnswer<Key[]>(!!match && list(match));
+  const { answer, failure } = match && found.answer?.length ? found : first;
   return (
     <Card title={title} aside={answer?.length === keysMax && `The first ${keysMax}; muster cluster ${noun} lists all`}>
       {answer ? (

@@ -1,12 +1,12 @@
 import { type ChangeEvent, type ReactElement, useEffect, useState } from "react";
-import { post, sentenceOf } from "../data/client";
+import { post, sentenceOf, withQuery } from "../data/client";
 import { useGrid, useRight } from "../data/grid";
 import type { Change } from "../data/types";
 import { readXmlFiles, type XmlFiles } from "../data/xml_files";
-import { Action } from "../parts/action";
+import { Action, allowDown } from "../parts/action";
 import { Card, Empty, Failure, Link, Page } from "../parts/layout";
 import { useShowValues } from "../parts/show_values";
-import { count } from "../parts/text";
+import { count, Sentence } from "../parts/text";
 import { RolloutCard } from "./applications";
 import { Difference, Excerpt } from "./difference";
 
@@ -20,7 +20,9 @@ interface Review {
 function useReview(body: string): Review | undefined {
   const [review, setReview] = useState<Review>();
   const { applications, isOld } = useGrid();
-  const revisions = [...applications.values()].map(({ revision, rollout }) => `${revision}/${!rollout}`).join();
+  const revisions = [...applications.values()]
+    .map(({ revision, updated, rollout }) => `${revision}/${updated}/${!rollout}`)
+    .join();
   const isRolling = !!applications.get(review?.change?.name ?? "")?.rollout && review?.body === body;
   useEffect(() => {
     if (!body || isRolling || isOld) return;
@@ -43,7 +45,7 @@ function useReview(body: string): Review | undefined {
 }
 
 function DeployAction({ change, body }: { change: Change; body: string }): ReactElement {
-  const { name, servers, outcome, deletes_data_of: lost = [] } = change;
+  const { name, tag, servers, outcome, deletes_data_of: lost = [] } = change;
   const removal = servers.removed.length > 0 ? ` It removes ${count(servers.removed.length, "server")}.` : "";
   return (
     <Action
@@ -51,11 +53,18 @@ function DeployAction({ change, body }: { change: Change; body: string }): React
       subject={name}
       look={lost.length > 0 ? "danger" : "primary"}
       warning={`This adds ${count(servers.added.length, "server")} and changes ${servers.changed.length + servers.restarted.length}.${removal}`}
-      run={({ policy = "", loss }) => post(`applications/sync?${[policy, loss].filter(Boolean).join("&")}`, body)}
+      basis={tag}
+      options={[allowDown]}
+      run={({ policy = "", loss, "allow-down": down }) => {
+        const chosen = Object.fromEntries(new URLSearchParams(policy));
+        // Wait, because a stored change is no success if its servers cannot start.
+        const parameters = { ...chosen, "allow-data-loss": loss, "allow-down": down, wait: "true", "if-tag": tag };
+        return post(withQuery("applications/sync", parameters), body);
+      }}
     >
       {lost.length > 0 && (
         <label className="row">
-          <input type="checkbox" name="loss" value="allow-data-loss=true" required />
+          <input type="checkbox" name="loss" value="true" required />
           Lose the data of {lost.join(", ")}
         </label>
       )}
@@ -85,7 +94,7 @@ export function Deploy(): ReactElement {
     .map((line) => line.trim())
     .filter(Boolean);
   const variables = Object.fromEntries(
-    lines.filter((line) => line.includes("=")).map((line) => line.split(/=(.*)/, 2) as [string, string]),
+    lines.filter((line) => line.includes("=")).map((line) => line.split(/\s*=\s*(.*)/, 2) as [string, string]),
   );
   const body = main && JSON.stringify({ files, main, variables, targets: lines.filter((line) => !line.includes("=")) });
   const { change, failure } = useReview(body) ?? {};
@@ -153,7 +162,7 @@ export function Deploy(): ReactElement {
       {failure && <Excerpt files={files} sentence={failure} />}
       {change?.warnings.map((warning, i) => (
         <p key={i} className="note warn">
-          {warning}
+          <Sentence text={warning} />
         </p>
       ))}
       {change && <RolloutCard name={change.name} />}

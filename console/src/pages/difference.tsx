@@ -40,7 +40,7 @@ interface DifferenceProps {
 export function Difference({ change: { servers, changes }, hidesValues }: DifferenceProps): ReactElement {
   const textOf = (value: unknown): string => {
     if (hidesValues) return "(hidden)";
-    if (value === runMarker) return "(managed by `muster run`)";
+    if (value === runMarker) return "(managed by muster run)";
     return typeof value === "string" ? value : JSON.stringify(value, null, 2);
   };
   const list = (ids: string[]): ReactNode =>
@@ -71,7 +71,9 @@ export function Difference({ change: { servers, changes }, hidesValues }: Differ
           </li>
         ))}
         {changes.length > shownMax && (
-          <li>And {count(changes.length - shownMax, "more change")}, which muster app diff shows.</li>
+          <li>
+            And {count(changes.length - shownMax, "more change")}, which <code>muster app diff</code> shows.
+          </li>
         )}
       </ul>
     </>

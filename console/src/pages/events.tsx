@@ -24,6 +24,7 @@ const columns: Column<GridEvent>[] = [
   {
     title: "Detail",
     width: "26%",
+    isProse: true,
     value: ({ detail = "", outcome }) => (outcome ? `outcome ${outcome}; ${detail}` : detail),
   },
 ];

@@ -1,5 +1,5 @@
 import { type ReactElement, useMemo } from "react";
-import { path, post } from "../data/client";
+import { path, post, withQuery } from "../data/client";
 import { useGrid, useValues } from "../data/grid";
 import { useAnswer } from "../data/polling";
 import type { GridNode, NodeDetail, Registered } from "../data/types";
@@ -25,6 +25,8 @@ const registeredColumns: Column<Registered>[] = [
   { title: "Instance", value: ({ id }) => id },
   { title: "Port", value: ({ port }) => port },
 ];
+
+export const isDrained = (node?: GridNode): boolean => node?.state === "drained" || node?.state === "draining";
 
 export const NoNodes = (): ReactElement => (
   <Empty
@@ -54,23 +56,26 @@ function KnownNode({ node }: { node: GridNode }): ReactElement {
   const { services } = useGrid();
   const revision = useMemo(() => [state, services], [state, services]);
   const { answer: detail } = useAnswer<NodeDetail>(path`nodes/${name}`, revision);
-  const action = state.startsWith("drain") ? (
-    <Action key="resume" verb="Resume" subject={name} run={() => post(path`nodes/${name}/resume`)} />
+  const action = isDrained(node) ? (
+    <Action verb="Resume" subject={name} run={() => post(path`nodes/${name}/resume`)} />
   ) : (
     <Action
       verb="Drain"
       subject={name}
       look="danger"
       warning={`This hides the node’s servers from clients, and then stops ${count(running ?? 0, "running server")}. None starts until you resume the node.`}
-      run={({ delay = "", force = "false" }) => post(path`nodes/${name}/drain?delay=${delay}&force=${force}`)}
+      options={[
+        {
+          parameter: "force",
+          name: "Drain anyway",
+          effect: "even if a replica group or a deployed service is left without a member",
+        },
+      ]}
+      run={(inputs) => post(withQuery(path`nodes/${name}/drain`, inputs))}
     >
       <label>
         Time for clients to finish
         <input name="delay" defaultValue="5s" />
-      </label>
-      <label className="row">
-        <input type="checkbox" name="force" value="true" />
-        Even if a replica group or a deployed service is left without a member
       </label>
     </Action>
   );

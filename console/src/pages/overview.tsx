@@ -6,7 +6,7 @@ import { Icon, type IconName } from "../parts/icon";
 import { Card, Link, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { Shares, State, tally, urgencyOf } from "../parts/state";
-import { byName, capitalised, count } from "../parts/text";
+import { byName, capitalised, count, Sentence } from "../parts/text";
 import { Tiles } from "../parts/tiles";
 import { RestartCards, RolloutCard } from "./applications";
 import { NoNodes } from "./nodes";
@@ -68,7 +68,6 @@ function NodeBoxes(): ReactElement {
 
 export function Overview(): ReactElement {
   const grid = useGrid();
-  const stateOf = useServerState();
   const statesOf = (items: Map<string, { state: string }>): string[] => [...items.values()].map(({ state }) => state);
   return (
     <Page title="Overview">
@@ -83,7 +82,9 @@ export function Overview(): ReactElement {
         <p className="note warn row" key={kind}>
           <Icon name="warn" />
           <strong>Notice:</strong>
-          {capitalised(message)}.
+          <span>
+            <Sentence text={capitalised(message)} />.
+          </span>
         </p>
       ))}
       {[...grid.applications.keys()].map((name) => (
@@ -92,7 +93,7 @@ export function Overview(): ReactElement {
       <RestartCards />
       <div className="totals">
         <Total page="services" states={statesOf(grid.services)} />
-        <Total page="servers" states={[...grid.servers.values()].map(stateOf)} />
+        <Total page="servers" states={statesOf(grid.servers)} />
         <Total page="nodes" states={statesOf(grid.nodes)} />
         <Total page="replicas" states={statesOf(grid.replicas)} />
       </div>

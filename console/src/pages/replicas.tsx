@@ -1,5 +1,5 @@
 import type { ReactElement } from "react";
-import { path, post, remove } from "../data/client";
+import { hasLogin, path, post, remove, withQuery } from "../data/client";
 import { useGrid } from "../data/grid";
 import type { Replica } from "../data/types";
 import { Action } from "../parts/action";
@@ -9,9 +9,9 @@ import { type Column, Table } from "../parts/table";
 import { byName, count } from "../parts/text";
 import { Rates } from "./rates";
 
-/** The current view in that replica's console. */
+/** The current view in that replica's console. A login cannot follow a link, so that console asks for it again. */
 export const consoleOf = ({ url }: Replica): string | undefined =>
-  url?.match(/^https?:\/\//) ? `${url}/ui/${location.hash}` : undefined;
+  url?.match(/^https?:\/\//) ? `${url}/ui/${hasLogin() ? "?login" : ""}${location.hash}` : undefined;
 
 /** The master comes first. Only the master counts lags, but each slave that is active has all confirmed changes. */
 export function useReplicas(): Replica[] {
@@ -58,7 +58,10 @@ export function Replicas(): ReactElement {
           ? "The master hands over and becomes a slave. No change is lost, but client sessions and their allocations end."
           : "Make sure that the old master is not running. Changes that only it has are lost."
       }
-      run={({ name = "" }) => post(path`replicas/${name}/promote`)}
+      options={[
+        { parameter: "force", name: "Promote anyway", effect: "skip the safety checks, which can lose changes" },
+      ]}
+      run={({ name = "", force }) => post(withQuery(path`replicas/${name}/promote`, { force }))}
     >
       <label>
         New master
@@ -74,7 +77,6 @@ export function Replicas(): ReactElement {
   );
   const pause = replicas.some(({ takeover }) => takeover === "paused") ? (
     <Action
-      key="resume"
       verb="Resume"
       subject="takeover"
       warning="A slave in sync takes over when the master is lost."
@@ -83,7 +85,6 @@ export function Replicas(): ReactElement {
   ) : (
     replicas.some(({ takeover }) => takeover === "in_sync") && (
       <Action
-        key="pause"
         verb="Pause"
         subject="takeover"
         warning="No slave takes over by itself until you resume."
@@ -136,7 +137,7 @@ export function Replicas(): ReactElement {
         <Card>
           <Empty
             title="No slave could take over"
-            example={`IceGrid.Registry.ReplicaName=slave-1\nIce.Default.Locator=${instance}/Locator:tcp -h MASTER -p PORT`}
+            example={`IceGrid.Registry.ReplicaName=${own === "slave-1" ? "slave-2" : "slave-1"}\nIce.Default.Locator=${instance}/Locator:tcp -h MASTER -p PORT`}
           >
             Start a second replica on another machine, with these properties added:
           </Empty>

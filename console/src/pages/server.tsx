@@ -1,38 +1,48 @@
 import { type ReactElement, useMemo } from "react";
-import { path, post } from "../data/client";
+import { path, post, withQuery } from "../data/client";
 import { useGrid, useRight, useServerState } from "../data/grid";
+import { href } from "../data/location";
 import { useAnswer } from "../data/polling";
 import type { Server, ServerDetail } from "../data/types";
-import { Action } from "../parts/action";
+import { Action, allowDown, type Option } from "../parts/action";
 import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { useShowValues } from "../parts/show_values";
 import { State } from "../parts/state";
 import { Ago, inSeconds, mebibytes, withoutColours } from "../parts/text";
 import { Log } from "./log";
+import { isDrained } from "./nodes";
 
 function ServerActions({ server: { id, node, state, enabled } }: { server: Server }): ReactElement {
-  const action = (verb: string, warning?: string): ReactElement => (
-    <Action verb={verb} subject={id} warning={warning} run={() => post(path`servers/${id}/${verb.toLowerCase()}`)} />
+  const staysDisabled = isDrained(useGrid().nodes.get(node));
+  const action = (verb: string, more?: { warning?: string; options?: Option[]; outcome?: string }): ReactElement => (
+    <Action
+      verb={verb}
+      subject={id}
+      {...more}
+      run={(inputs) => post(withQuery(path`servers/${id}/${verb.toLowerCase()}`, inputs))}
+    />
   );
+  // A verb and its opposite share one button, so that it keeps the focus.
   return (
     <>
-      {state === "inactive" && action("Start")}
-      {state !== "inactive" &&
-        action(
-          "Stop",
-          `This ends its process on ${node}. It may start again on demand or by itself, unless you disable it first.`,
-        )}
-      {action(
-        "Restart",
-        `This withdraws the server from its groups, ends its process on ${node}, and starts a new one.`,
-      )}
-      {enabled === false && action("Enable")}
-      {enabled !== false &&
-        action(
-          "Disable",
-          "Clients will not find this server, and it will not start again until you enable it. A running process stays.",
-        )}
+      {state === "inactive"
+        ? action("Start")
+        : action("Stop", {
+            warning: `This ends its process on ${node}. It may start again on demand or by itself, unless you disable it first.`,
+          })}
+      {action("Restart", {
+        warning: `This withdraws the server from its groups, ends its process on ${node}, and starts a new one.`,
+        options: [allowDown],
+      })}
+      {enabled === false
+        ? action("Enable", {
+            outcome: staysDisabled ? `it stays disabled until you resume the drained node ${node}.` : undefined,
+          })
+        : action("Disable", {
+            warning:
+              "Clients will not find this server, and it will not start again until you enable it. A running process stays.",
+          })}
     </>
   );
 }
@@ -50,7 +60,8 @@ function Environment({ variables }: { variables: string[] }): ReactElement {
 }
 
 function KnownServer({ server }: { server: Server }): ReactElement {
-  const application = useGrid().applications.get(server.application);
+  const { applications, nodes } = useGrid();
+  const application = applications.get(server.application);
   const revision = useMemo(() => [server, application], [server, application]);
   const { answer: detail, failure } = useAnswer<ServerDetail>(path`servers/${server.id}`, revision);
   const { last_failure: lastFailure } = detail ?? server;
@@ -59,6 +70,12 @@ function KnownServer({ server }: { server: Server }): ReactElement {
   return (
     <Page title={server.id} parent={["servers"]} state={stateOf(server)} actions={<ServerActions server={server} />}>
       <Problems types={["server"]} subject={server.id} />
+      {isDrained(nodes.get(server.node)) && (
+        <p className="note warn">
+          Node {server.node} is drained, so this server cannot start.{" "}
+          <a href={href("nodes", server.node)}>Resume it on the node’s page</a>.
+        </p>
+      )}
       <Failure sentence={failure} />
       <div className="pair">
         <Card title="Process">
@@ -115,7 +132,7 @@ function KnownServer({ server }: { server: Server }): ReactElement {
         </Card>
       )}
       {isAdmin ? (
-        <Log server={server.id} files={["stderr", "stdout", ...(detail?.logs ?? [])]} />
+        <Log server={server} files={["stderr", "stdout", ...(detail?.logs ?? [])]} />
       ) : (
         <p className="muted">An administrator’s login also shows the log and the properties.</p>
       )}

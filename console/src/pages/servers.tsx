@@ -21,7 +21,19 @@ const columns: Column<Server>[] = [
   },
   { title: "Crashes", width: "5rem", value: ({ crashes }) => crashes },
   { title: "Memory", width: "6.5rem", value: (one) => one.memory_bytes, cell: (one) => mebibytes(one.memory_bytes) },
-  { title: "Last failure", width: "22%", value: (one) => one.check_failure ?? one.last_failure?.cause },
+  {
+    title: "Last failure",
+    width: "22%",
+    isProse: true,
+    value: (one) => one.check_failure ?? one.last_failure?.cause,
+    cell: ({ check_failure: current, last_failure: last }) =>
+      current ??
+      (last && (
+        <>
+          <Ago time={last.time} />: {last.cause}
+        </>
+      )),
+  },
 ];
 
 const empty = (

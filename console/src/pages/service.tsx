@@ -1,5 +1,5 @@
 import { type ReactElement, type ReactNode, useMemo } from "react";
-import { path, post, remove } from "../data/client";
+import { path, post, remove, withQuery } from "../data/client";
 import { serviceKey, serviceState, useGrid } from "../data/grid";
 import { href, useParameter } from "../data/location";
 import { useAnswer } from "../data/polling";
@@ -11,8 +11,10 @@ import { State } from "../parts/state";
 import { type Column, Table } from "../parts/table";
 import { Ago, capitalised, Moment, Tags, withoutColours } from "../parts/text";
 
+const polledMax = 100;
+
 const isInMaintenance = (one: Instance): boolean => one.checks.some(({ kind }) => kind === "maintenance");
-function stateOf(one: Instance): string {
+export function instanceState(one: Instance): string {
   if (isInMaintenance(one)) return "maintenance";
   if (one.starting) return "starting";
   return one.idle ? "idle" : one.health;
@@ -21,6 +23,8 @@ const addressOf = ({ address, port }: Instance): string | null =>
   address && `${address.includes(":") ? `[${address}]` : address}:${port}`;
 /** Two sources, or two nodes, may use the same id. */
 const keyOf = ({ source, server, node, id }: Instance): string => `${server || !node ? source : node}/${id}`;
+export const instanceHref = (service: string, one: Instance): string =>
+  href("services", service, { instance: keyOf(one) });
 /** Only its agent can change an instance that was registered there. */
 const isInDatabase = ({ source, node }: Instance): boolean => source === "registered" && !node;
 const nodeOf = ({ node, server }: Instance): ReactNode => (node && server ? <Link page="nodes" name={node} /> : node);
@@ -29,9 +33,9 @@ const columnsOf = (service: string): Column<Instance>[] => [
   {
     title: "Instance",
     value: ({ id }) => id,
-    cell: (one) => <a href={href("services", service, { instance: keyOf(one) })}>{one.id}</a>,
+    cell: (one) => <a href={instanceHref(service, one)}>{one.id}</a>,
   },
-  { title: "Node", width: "12%", value: ({ node }) => node, cell: nodeOf },
+  { title: "Node", width: "10%", value: ({ node }) => node, cell: nodeOf },
   { title: "Address", width: "12.5rem", value: addressOf, cell: (one) => <code>{addressOf(one)}</code> },
   { title: "Source", width: "7rem", value: ({ source }) => source },
   {
@@ -40,7 +44,7 @@ const columnsOf = (service: string): Column<Instance>[] => [
     value: ({ since }) => since,
     cell: ({ since }) => <Ago time={since} />,
   },
-  { title: "Reason", value: ({ reason }) => reason },
+  { title: "Reason", width: "24%", isProse: true, value: ({ reason }) => reason },
 ];
 
 function InstanceActions({ instance, service }: { instance: Instance; service: string }): ReactElement {
@@ -53,7 +57,6 @@ function InstanceActions({ instance, service }: { instance: Instance; service: s
     <>
       {isInMaintenance(instance) ? (
         <Action
-          key="end"
           verb="End maintenance"
           subject={`of ${id}`}
           needs="register"
@@ -63,6 +66,7 @@ function InstanceActions({ instance, service }: { instance: Instance; service: s
         <Action
           verb="Begin maintenance"
           subject={`of ${id}`}
+          basis={addressOf(instance)}
           needs="register"
           warning={`Clients of ${service} will not find this instance until you end the maintenance.`}
           run={({ reason = "" }) => post(path`instances/${id}/maintenance?reason=${reason}`)}
@@ -111,7 +115,7 @@ function InstancePage({ instance, service }: { instance: Instance; service: stri
     <Page
       title={instance.id}
       parent={["services", service]}
-      state={stateOf(instance)}
+      state={instanceState(instance)}
       about={capitalised(instance.reason ?? "")}
       actions={isInDatabase(instance) && <InstanceActions instance={instance} service={service} />}
     >
@@ -159,12 +163,31 @@ function InstancePage({ instance, service }: { instance: Instance; service: stri
   );
 }
 
+/**
+ * Returns the instances with their latest outputs. A new output alone does not change the service's index, and only the
+ * master has it at once. So this polls the master for the open instance, or for all if they are few.
+ */
+function useLatest(name: string, instances: Instance[], open?: Instance): Instance[] {
+  const isPolled = (open ? [open] : instances.length <= polledMax ? instances : []).some(
+    ({ checks }) => checks.length > 0,
+  );
+  const target = isPolled && withQuery(path`services/${name}`, { id: open?.id, at: "master" });
+  const { answer, failure } = useAnswer<{ instances: Instance[] }>(target);
+  const latest = new Map((target && !failure ? answer?.instances : [])?.map((one) => [keyOf(one), one]));
+  return instances.map((one) => {
+    const { health, reason, checks } = latest.get(keyOf(one)) ?? one;
+    return health === one.health && checks.length === one.checks.length ? { ...one, reason, checks } : one;
+  });
+}
+
 function KnownService({ service }: { service: Service }): ReactElement {
   const { name, index, tags } = service;
   const { answer, failure } = useAnswer<{ instances: Instance[] }>(path`services/${name}`, index);
   const [wanted] = useParameter("instance");
   const columns = useMemo(() => columnsOf(name), [name]);
-  const instance = answer?.instances.find((one) => keyOf(one) === wanted);
+  const isWanted = (one: Instance): boolean => keyOf(one) === wanted;
+  const instances = useLatest(name, answer?.instances ?? [], answer?.instances.find(isWanted));
+  const instance = instances.find(isWanted);
   if (instance) return <InstancePage key={wanted} instance={instance} service={name} />;
   return (
     <Page title={name} parent={["services"]} state={serviceState(service)} about={<Tags tags={tags.slice(0, 30)} />}>
@@ -172,7 +195,7 @@ function KnownService({ service }: { service: Service }): ReactElement {
       <Failure sentence={failure ?? (answer && wanted && `The instance ${wanted} is gone.`)} />
       {answer && (
         <Card>
-          <Table noun="instances" rows={answer.instances} columns={columns} stateOf={stateOf} />
+          <Table noun="instances" rows={instances} columns={columns} stateOf={instanceState} />
         </Card>
       )}
     </Page>

@@ -1,11 +1,11 @@
 // Lists an application's versions, and rolls back to one of them.
-import { type ReactElement } from "react";
-import { path, post } from "../data/client";
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import { path, post, withQuery } from "../data/client";
 import { useRight } from "../data/grid";
 import { useParameter } from "../data/location";
 import { useAnswer } from "../data/polling";
 import type { Application, Rollback, Version } from "../data/types";
-import { Action } from "../parts/action";
+import { Action, allowDown } from "../parts/action";
 import { Card, Failure } from "../parts/layout";
 import { useShowValues } from "../parts/show_values";
 import { type Column, Table } from "../parts/table";
@@ -15,8 +15,13 @@ import { Difference } from "./difference";
 function RollbackCard({ application, version }: { application: Application; version: string }): ReactElement {
   const { name, revision } = application;
   const [showsValues, checkbox] = useShowValues();
-  const target = path`applications/${name}/rollback?version=${version}`;
-  const { answer, failure } = useAnswer<Rollback>(target, revision);
+  const route = path`applications/${name}/rollback`;
+  const { answer, failure } = useAnswer<Rollback>(withQuery(route, { version }), revision);
+  const card = useRef<HTMLDivElement>(null);
+  const isLoaded = answer !== undefined || failure !== undefined;
+  useEffect(() => {
+    if (isLoaded) card.current?.scrollIntoView();
+  }, [isLoaded]);
   const lost = answer?.deletes_data_of ?? [];
   const controls = answer?.outcome === "updated" && (
     <span className="row">
@@ -26,32 +31,40 @@ function RollbackCard({ application, version }: { application: Application; vers
         subject={`${name} to version ${version}`}
         look={lost.length > 0 ? "danger" : "primary"}
         warning={`The changed servers restart one at a time.${lost.length > 0 ? ` This deletes the data of ${lost.join(", ")}.` : ""}`}
+        basis={answer.tag}
+        options={[allowDown]}
         run={(inputs) =>
-          post(
-            target + path`&if-tag=${answer.tag}&force=${String(lost.length > 0)}&allow-down=${inputs.down ?? "false"}`,
-          )
+          post(withQuery(route, { ...inputs, version, "if-tag": answer.tag, force: String(lost.length > 0) }))
         }
-      >
-        <label className="row">
-          <input type="checkbox" name="down" value="true" />
-          Continue even if a node is down, or the last instance of a service must restart
-        </label>
-      </Action>
+      />
     </span>
   );
   return (
-    <Card title={`Back to version ${version}`} aside={controls}>
-      <Failure sentence={failure} />
-      {answer?.outcome === "unchanged" && (
-        <p className="toolbar muted">The application already matches this version.</p>
-      )}
-      {answer?.outcome === "updated" && <Difference change={answer} hidesValues={!showsValues} />}
-    </Card>
+    <div ref={card}>
+      <Card title={`Back to version ${version}`} aside={controls}>
+        <Failure sentence={failure} />
+        {answer?.outcome === "unchanged" && (
+          <p className="toolbar muted">The application already matches this version.</p>
+        )}
+        {answer?.outcome === "updated" && <Difference change={answer} hidesValues={!showsValues} />}
+      </Card>
+    </div>
   );
+}
+
+/** Versions with the same descriptor are all targets. */
+function rollbackOf({ rollback_to: targets }: Version): string | undefined {
+  if (!targets) return undefined;
+  return targets.length === 0 ? "rollback" : `rollback to version ${targets.join(" = ")}`;
 }
 
 export function Versions({ application }: { application: Application }): ReactElement | null {
   const [chosen, choose] = useParameter("version");
+  const [clicks, setClicks] = useState(0);
+  const compare = (version: number): void => {
+    choose(String(version));
+    setClicks(clicks + 1);
+  };
   const isAdmin = useRight("admin");
   const { answer } = useAnswer<Version[]>(path`applications/${application.name}/versions`, application.revision);
   if (!answer) return null;
@@ -59,6 +72,7 @@ export function Versions({ application }: { application: Application }): ReactEl
     { title: "Version", value: ({ version }) => version },
     { title: "Deployed", value: ({ deployed }) => deployed, cell: ({ deployed }) => <Ago time={deployed} /> },
     { title: "By", value: (one) => one.deployed_by },
+    { title: "Note", value: rollbackOf },
     {
       title: "Change",
       value: ({ current }) => (current ? "current" : ""),
@@ -66,7 +80,7 @@ export function Versions({ application }: { application: Application }): ReactEl
         current
           ? "current"
           : isAdmin && (
-              <button className="button" onClick={() => choose(String(version))}>
+              <button className="button" onClick={() => compare(version)}>
                 Compare version {version}
               </button>
             ),
@@ -77,7 +91,7 @@ export function Versions({ application }: { application: Application }): ReactEl
       <Card title="Versions">
         <Table noun="versions" rows={[...answer].reverse()} columns={columns} keepsOrder isBare />
       </Card>
-      {isAdmin && chosen && <RollbackCard key={chosen} application={application} version={chosen} />}
+      {isAdmin && chosen && <RollbackCard key={`${chosen}/${clicks}`} application={application} version={chosen} />}
     </>
   );
 }

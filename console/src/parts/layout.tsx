@@ -1,7 +1,7 @@
 import { Fragment, type ReactElement, type ReactNode, useEffect } from "react";
 import { href } from "../data/location";
 import { State } from "./state";
-import { capitalised } from "./text";
+import { capitalised, Sentence } from "./text";
 
 interface PageProps {
   title: string;
@@ -95,7 +95,7 @@ export const Missing = ({ page, name }: { page: string; name: string }): ReactEl
 export const Failure = ({ sentence }: { sentence?: string }): ReactElement | null =>
   sentence ? (
     <p className="note bad" role="alert">
-      {sentence}
+      <Sentence text={sentence} />
     </p>
   ) : null;
 

@@ -3,7 +3,7 @@ import { type Grid, serviceKey, useGrid } from "../data/grid";
 import { href, useParameter } from "../data/location";
 import type { Problem } from "../data/types";
 import { Icon } from "./icon";
-import { Ago, byName, capitalised, count, spoken, withoutColours } from "./text";
+import { Ago, byName, capitalised, count, Sentence, spoken, withoutColours } from "./text";
 
 /** Causes come before their consequences. */
 const subjectTypes = ["replica", "application", "node", "server", "group", "service"];
@@ -52,7 +52,9 @@ export function Problems({
               <strong>
                 {spoken(one.kind)}: <a href={subjectOf(one, grid)}>{one.subject}</a>
               </strong>
-              <p className="muted">{capitalised(withoutColours(one.message))}</p>
+              <p className="muted">
+                <Sentence text={capitalised(withoutColours(one.message))} />
+              </p>
             </div>
             <Ago time={one.since} />
           </li>

@@ -27,10 +27,10 @@ export function toneOf(state: string): Tone {
 /** Sorts what needs attention first. The rest keeps its place when it starts or stops. */
 export const urgencyOf = (state: string): number => (toneOf(state) === "bad" ? 0 : state === "degraded" ? 1 : 2);
 
-export const State = ({ state }: { state: string }): ReactElement => (
+export const State = ({ state, of }: { state: string; of?: string }): ReactElement => (
   <span className={`state ${toneOf(state)}`}>
     <Icon name={toneOf(state)} />
-    {state}
+    {of ? `${of}: ${state}` : state}
   </span>
 );
 

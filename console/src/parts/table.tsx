@@ -1,5 +1,14 @@
 // A table that sorts and filters through the URL. A long one draws only the rows in sight.
-import { type ReactElement, type ReactNode, type RefObject, useEffect, useMemo, useRef, useState } from "react";
+import {
+  type ReactElement,
+  type ReactNode,
+  type RefObject,
+  useEffect,
+  useMemo,
+  useRef,
+  useState,
+  useSyncExternalStore,
+} from "react";
 import { useParameter } from "../data/location";
 import { Empty } from "./layout";
 import { State, tally, urgencyOf } from "./state";
@@ -11,6 +20,8 @@ export interface Column<Row> {
   value: (row: Row) => string | number | null | undefined;
   cell?: (row: Row) => ReactNode;
   width?: string;
+  /** The cell has sentences. In a narrow window it gets a line of its own. */
+  isProse?: boolean;
 }
 
 interface TableProps<Row> {
@@ -31,6 +42,14 @@ const rowPx = 41;
 const spareRows = 20;
 /** A table with up to this many rows wraps its cells, because it need not leave rows out. */
 const wrappingRowsMax = 200;
+
+/** Below this width, the style sheet gives a row several lines. */
+const narrow = matchMedia("(max-width: 76rem)");
+
+function onWidth(notify: () => void): () => void {
+  narrow.addEventListener("change", notify);
+  return () => narrow.removeEventListener("change", notify);
+}
 
 function useRowsInSight(body: RefObject<HTMLElement | null>, total: number): [number, number] {
   const [first, setFirst] = useState(0);
@@ -59,9 +78,14 @@ function Body<Row>({ rows, columns, wraps }: Pick<TableProps<Row>, "rows" | "col
     <tbody ref={body} className={wraps ? "wraps" : undefined}>
       <tr aria-hidden style={{ height: from * rowPx }} />
       {rows.slice(from, to).map((row, i) => (
-        <tr key={from + i} aria-rowindex={from + i + 2} style={{ height: rowPx }}>
-          {columns.map(({ title, value, cell }) => (
-            <td key={title} title={String(value(row) ?? "")}>
+        <tr key={from + i} aria-rowindex={from + i + 2} style={wraps ? undefined : { height: rowPx }}>
+          {columns.map(({ title, value, cell, isProse }) => (
+            <td
+              key={title}
+              className={isProse ? "prose" : undefined}
+              data-title={title}
+              title={String(value(row) ?? "")}
+            >
               {(cell ?? value)(row)}
             </td>
           ))}
@@ -85,6 +109,7 @@ export function Table<Row>({
   const [query, setQuery] = useParameter(noun);
   const [state, setState] = useParameter(`${noun}.state`);
   const [order, setOrder] = useParameter(`${noun}.sort`);
+  const isNarrow = useSyncExternalStore(onWidth, () => narrow.matches);
   const columns = useMemo(() => {
     const all = [...given];
     if (stateOf)
@@ -110,7 +135,7 @@ export function Table<Row>({
   const counts = stateOf && { ...(state && { [state]: 0 }), ...tally(found.map(stateOf)) };
   return (
     <>
-      {!isBare && (
+      {(!isBare || query) && (
         <div className="toolbar">
           <input
             type="search"
@@ -134,26 +159,24 @@ export function Table<Row>({
           </span>
         </div>
       )}
-      <div className="sideways">
-        <table aria-label={noun} aria-rowcount={shown.length + 1}>
-          <thead>
-            <tr>
-              {columns.map(({ title, width }) => (
-                <th
-                  key={title}
-                  style={{ width }}
-                  aria-sort={order === title ? "ascending" : order === `-${title}` ? "descending" : undefined}
-                >
-                  <button onClick={() => setOrder(order === title ? `-${title}` : order === `-${title}` ? "" : title)}>
-                    {title}
-                  </button>
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <Body rows={shown} columns={columns} wraps={wraps || shown.length <= wrappingRowsMax} />
-        </table>
-      </div>
+      <table aria-label={noun} aria-rowcount={shown.length + 1}>
+        <thead>
+          <tr>
+            {columns.map(({ title, width }) => (
+              <th
+                key={title}
+                style={{ width }}
+                aria-sort={order === title ? "ascending" : order === `-${title}` ? "descending" : undefined}
+              >
+                <button onClick={() => setOrder(order === title ? `-${title}` : order === `-${title}` ? "" : title)}>
+                  {title}
+                </button>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <Body rows={shown} columns={columns} wraps={wraps || isNarrow || shown.length <= wrappingRowsMax} />
+      </table>
       {shown.length === 0 && <Empty title={`No ${noun} match`} />}
     </>
   );

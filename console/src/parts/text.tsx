@@ -22,6 +22,9 @@ export const matches = (text: string, query: string): boolean =>
     .split(" ")
     .every((word) => text.toLowerCase().includes(word));
 
+/** The part of a query that a replica searches for. */
+export const longestWord = (query: string): string => query.split(" ").sort((a, b) => b.length - a.length)[0]!;
+
 function ageOf(time: string): string {
   const seconds = Math.max(0, (Date.now() - Date.parse(time)) / 1000);
   const [size, unit] =
@@ -54,6 +57,11 @@ export const Moment = ({ time }: { time: string }): ReactElement => (
   <time dateTime={time} title={time}>
     {moments.format(new Date(time))}
   </time>
+);
+
+/** A replica's sentence, in which commands stand between backticks. */
+export const Sentence = ({ text }: { text: string }): ReactElement => (
+  <>{text.split(/`(muster [^`]*)`/).map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>
 );
 
 export const Tags = ({ tags }: { tags: string[] }): ReactElement => (

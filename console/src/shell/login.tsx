@@ -13,7 +13,14 @@ export const Waiting = ({ failure }: { failure?: string }): ReactElement => (
   </main>
 );
 
-export function Login({ onAccepted }: { onAccepted: (caller: Caller) => void }): ReactElement {
+interface LoginProps {
+  reason?: string;
+  onAccepted: (caller: Caller) => void;
+  /** Not set if the replica shows nothing without a login. */
+  onCancel?: () => void;
+}
+
+export function Login({ reason, onAccepted, onCancel }: LoginProps): ReactElement {
   const [failure, setFailure] = useState<string>();
   const submit = (event: SubmitEvent<HTMLFormElement>): void => {
     event.preventDefault();
@@ -28,7 +35,8 @@ export function Login({ onAccepted }: { onAccepted: (caller: Caller) => void }):
     <main className="centred">
       <img src="icon.svg" alt="" width={44} />
       <h1>Log in to Muster</h1>
-      <form className="card form" onSubmit={submit}>
+      {reason && <p role="status">{reason}</p>}
+      <form className="card form" onSubmit={submit} onKeyDown={({ key }) => key === "Escape" && onCancel?.()}>
         <label>
           User
           <input name="user" autoComplete="username" placeholder="Leave empty for a token" autoFocus />
@@ -39,6 +47,11 @@ export function Login({ onAccepted }: { onAccepted: (caller: Caller) => void }):
         </label>
         <Failure sentence={failure} />
         <button className="button primary">Log in</button>
+        {onCancel && (
+          <button type="button" className="button" onClick={onCancel}>
+            Cancel
+          </button>
+        )}
       </form>
       <p className="muted">
         Use an administrator’s login of the grid, or a token from <code>muster token</code>.

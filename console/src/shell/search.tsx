@@ -1,37 +1,15 @@
 import { type KeyboardEvent, type ReactElement, useEffect, useState } from "react";
-import { serviceState, useGrid, useServerState } from "../data/grid";
-import { href } from "../data/location";
 import { Dialog } from "../parts/dialog";
 import { Icon } from "../parts/icon";
 import { State } from "../parts/state";
-import { byName, matches } from "../parts/text";
-
-interface Hit {
-  kind: "service" | "server" | "node" | "application";
-  name: string;
-  state?: string;
-}
-
-function useHits(query: string): Hit[] {
-  const { services, servers, nodes, applications } = useGrid();
-  const stateOf = useServerState();
-  return [
-    ...[...services.values()].map((one): Hit => ({ kind: "service", name: one.name, state: serviceState(one) })),
-    ...[...servers.values()].map((server): Hit => ({ kind: "server", name: server.id, state: stateOf(server) })),
-    ...[...nodes.values()].map(({ name, state }): Hit => ({ kind: "node", name, state })),
-    ...[...applications.keys()].map((name): Hit => ({ kind: "application", name })),
-  ]
-    .filter(({ name }) => matches(name, query))
-    .sort((a, b) => a.name.length - b.name.length || byName(a.name, b.name))
-    .slice(0, 10);
-}
+import { type Hit, useHits } from "./hits";
 
 function Finder({ onClose }: { onClose: () => void }): ReactElement {
   const [query, setQuery] = useState("");
   const [chosen, setChosen] = useState(0);
   const hits = useHits(query);
-  const go = ({ kind, name }: Hit): void => {
-    location.hash = href(`${kind}s`, name);
+  const go = ({ target }: Hit): void => {
+    location.hash = target;
     onClose();
   };
   const onKey = (event: KeyboardEvent): void => {
@@ -49,7 +27,7 @@ function Finder({ onClose }: { onClose: () => void }): ReactElement {
         aria-controls="hits"
         aria-activedescendant={`hit-${chosen}`}
         aria-label="Search"
-        placeholder="Find a service, server, node or application"
+        placeholder="Find a service, instance, server, node, key…"
         value={query}
         onKeyDown={onKey}
         onChange={(event) => {
@@ -60,7 +38,7 @@ function Finder({ onClose }: { onClose: () => void }): ReactElement {
       <ul id="hits" role="listbox" aria-label="Results">
         {hits.map((hit, i) => (
           <li key={i} id={`hit-${i}`} role="option" aria-selected={i === chosen} onClick={() => go(hit)}>
-            <Icon name={`${hit.kind}s`} />
+            <Icon name={hit.icon} />
             <strong>{hit.name}</strong>
             <span className="muted">{hit.kind}</span>
             {hit.state && <State state={hit.state} />}

@@ -1,4 +1,4 @@
-import { type ComponentType, type ReactElement, useCallback, useEffect, useMemo, useRef, useState } from "react";
+import { type ComponentType, type ReactElement, useEffect, useMemo, useRef } from "react";
 import { hasLogin } from "../data/client";
 import { GridContext, useGrid } from "../data/grid";
 import { href, usePlace } from "../data/location";
@@ -15,9 +15,9 @@ import { ServerPage } from "../pages/server";
 import { Servers } from "../pages/servers";
 import { ServicePage } from "../pages/service";
 import { Services } from "../pages/services";
-import { type Notice, NoticeContext } from "../parts/action";
 import { Icon, type IconName } from "../parts/icon";
 import { Missing } from "../parts/layout";
+import { Notices } from "../parts/notices";
 import { Ago, capitalised, count } from "../parts/text";
 import { Waiting } from "./login";
 import { Search } from "./search";
@@ -121,22 +121,21 @@ function Content(): ReactElement {
   );
 }
 
-export function Shell({ caller, ...session }: Session & { caller: Caller }): ReactElement {
-  const { snapshot, lostAt } = useFeed(session.logOut);
+interface ShellProps extends Session {
+  caller: Caller;
+  onLoginRefused: () => void;
+}
+
+export function Shell({ caller, onLoginRefused, ...session }: ShellProps): ReactElement {
+  const { snapshot, lostAt } = useFeed(onLoginRefused);
   const grid = useMemo(
     () => snapshot && { ...snapshot, caller, isOld: lostAt !== undefined },
     [snapshot, caller, lostAt],
   );
-  const [notices, setNotices] = useState<Notice[]>([]);
-  const dismiss = (notice: Notice): void => setNotices((all) => all.filter((one) => one !== notice));
-  const notify = useCallback((notice: Notice) => {
-    setNotices((all) => [...all.slice(-3), notice]);
-    if (notice.tone === "good") setTimeout(() => dismiss(notice), 4000);
-  }, []);
   if (!grid) return <Waiting failure={lostAt && "The replica does not answer."} />;
   return (
     <GridContext value={grid}>
-      <NoticeContext value={notify}>
+      <Notices>
         <div className="shell">
           <Sidebar {...session} />
           <div>
@@ -144,17 +143,7 @@ export function Shell({ caller, ...session }: Session & { caller: Caller }): Rea
             <Content />
           </div>
         </div>
-        <div className="notices" aria-live="polite">
-          {notices.map((notice, i) => (
-            <p key={i} className={`note ${notice.tone}`}>
-              <span>{notice.text}</span>
-              <button className="link" onClick={() => dismiss(notice)}>
-                Close
-              </button>
-            </p>
-          ))}
-        </div>
-      </NoticeContext>
+      </Notices>
     </GridContext>
   );
 }
