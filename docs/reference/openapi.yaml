@@ -239,6 +239,19 @@ paths:
         - $ref: "#/components/parameters/cursor"
         - $ref: "#/components/parameters/former-node"
       responses: {"200": {$ref: "#/components/responses/LogPiece"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/log-marks:
+    get:
+      operationId: awaitLogMarks
+      summary: Wait until the logs of servers may have more to read
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/id"
+        - $ref: "#/components/parameters/node"
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/index"
+        - $ref: "#/components/parameters/timeout"
+      responses: {"200": {$ref: "#/components/responses/LogMarks"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/servers/{name}/start:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
@@ -294,6 +307,7 @@ paths:
       x-right: read
       parameters:
         - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/app"
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/validate:
     post:
@@ -339,6 +353,8 @@ paths:
       operationId: removeApplication
       summary: Remove an application, and delete its servers' data
       x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/if-tag"
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}/resume:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -418,6 +434,9 @@ paths:
       operationId: listDescriptors
       summary: For `muster app`, all applications in Muster's own encoding, the oldest first
       x-right: admin
+      description: With `app`, the answer has only that application, unless it depends on others.
+      parameters:
+        - $ref: "#/components/parameters/app"
       responses: {"200": {$ref: "#/components/responses/Descriptors"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/templates:
     get:
@@ -507,6 +526,8 @@ paths:
       operationId: describeService
       summary: A service with its instances
       x-right: read
+      parameters:
+        - $ref: "#/components/parameters/onlyId"
       responses: {"200": {$ref: "#/components/responses/Service"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/services/{name}/register:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -527,6 +548,15 @@ paths:
         - $ref: "#/components/parameters/interval"
         - $ref: "#/components/parameters/remove-after"
       responses: {"200": {$ref: "#/components/responses/Edit"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/instances:
+    get:
+      operationId: listInstances
+      summary: The first instances of all services, by id
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/match"
+        - $ref: "#/components/parameters/limit"
+      responses: {"200": {$ref: "#/components/responses/Instances"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/instances/{name}:
     parameters: [{$ref: "#/components/parameters/name"}]
     delete:
@@ -567,6 +597,7 @@ paths:
       x-right: read
       parameters:
         - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/match"
         - $ref: "#/components/parameters/limit"
       responses: {"200": {$ref: "#/components/responses/Keys"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/cluster/singletons:
@@ -659,6 +690,10 @@ components:
       {name: strategy, in: query, schema: {enum: [start-first, stop-first]},
        description: "With rolling=true: store this order, `delay` and `stable` as the update strategy of a program of
          `muster run`. It changes no id in the descriptor. Other applications store both times without it."}
+    index: {name: index, in: query, schema: {type: string}, description: The `index` of the previous answer}
+    timeout:
+      {name: timeout, in: query, schema: {type: string, default: 0s},
+       description: "How long to wait for another index, up to 1m"}
     former-node:
       {name: node, in: query, schema: {type: string},
        description: "For a server that is no longer deployed: the node that has its output"}
@@ -674,6 +709,12 @@ components:
     after:
       {name: after, in: query, schema: {type: string},
        description: "The last id of the previous page"}
+    match:
+      {name: match, in: query, schema: {type: string},
+       description: "Only items whose id contains this text, ignoring case"}
+    onlyId:
+      {name: id, in: query, schema: {type: string},
+       description: "Only the instances with this id"}
     limit:
       {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000},
        description: "A shorter page is the last"}
@@ -774,6 +815,9 @@ components:
     Groups:
       description: A list
       content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Group"}}}}
+    LogMarks:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/LogMarks"}}}
     LogPiece:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/LogPiece"}}}
@@ -852,6 +896,9 @@ components:
     Members:
       description: A list
       content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Member"}}}}
+    Instances:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Instance"}}}}
     Keys:
       description: A list
       content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Key"}}}}
@@ -1022,6 +1069,17 @@ components:
         time: {type: string, format: date-time}
         cause: {type: string}
         output: {type: string}
+    LogMarks:
+      type: object
+      required: [index]
+      properties:
+        index: {type: string}
+        marks:
+          type: object
+          description: Omitted if the index is unchanged. Otherwise it has a mark for each server. Once you have read a
+            log to its end, read it again only when its server's mark changes. The mark is null if the server's node
+            does not announce changes.
+          additionalProperties: {type: [string, "null"]}
     LogPiece:
       type: object
       required: [text, file_id, cursor, at_end]
@@ -1061,6 +1119,10 @@ components:
         deployed: {type: string, format: date-time}
         deployed_by: {type: string}
         current: {type: boolean}
+        rollback_to:
+          type: [array, "null"]
+          items: {type: integer}
+          description: If a rollback has created this version, the kept earlier versions with the same descriptor
         command: {type: [array, "null"], items: {type: string}, description: "Of `muster run`, and only for `admin`"}
     Rollback:
       type: object
@@ -1081,6 +1143,7 @@ components:
         kind: {enum: [update, rollback, restart, undo]}
         state: {enum: [running, interrupted, complete, failed]}
         begun: {type: string, format: date-time}
+        changed_since: {type: boolean, description: "Whether the application has changed since the rollout began"}
         taken_over: {type: boolean}
         waiting: {type: [string, "null"], description: "What the rollout waits for, and how to continue or undo it"}
         left_out: {type: array, items: {type: string}}
@@ -1107,6 +1170,7 @@ components:
       properties:
         name: {type: string}
         warnings: {type: array, items: {type: string}}
+        tag: {type: string, description: "From `diff`: that of the compared application, for `if-tag`"}
         hides: {type: [string, "null"], description: The warning that the deployment hides registered instances}
         outcome: {type: string}
         servers: {$ref: "#/components/schemas/ServerChanges"}
@@ -1262,6 +1326,7 @@ components:
                  history]
       properties:
         id: {type: string}
+        service: {type: string, description: Only in the list of all instances.}
         source: {enum: [registered, ice, deployed, actors, replicas]}
         address: {type: [string, "null"]}
         port: {type: integer}
