@@ -171,6 +171,16 @@ class ChecksTest(AgentTest):
         self.agent.kill()
         self.assertEqual(self.agent.start().health(), {"n/stays": "critical"})
 
+    def test_restarts_do_not_keep_a_dead_instance_passing(self):
+        self.consul.register("w", Check=ttl("5s"))
+
+        def health_after_restart():
+            self.agent.kill()
+            return self.agent.start().health()
+
+        self.assertEqual(health_after_restart(), {"n/w": "passing"})
+        wait_equal(health_after_restart, {"n/w": "critical"})
+
     def assert_results_are_void_after(self, accident):
         self.consul.register("w", Check={"TTL": "1h"})
         self.consul.put("check/pass/service:w")

@@ -43,6 +43,7 @@ result<void> agent_driver::open() {
   if (stored && ports_.database().is_none()) stored->facts.reset();
   if (!stored || !stored->facts) snapshot_file_.remove();
   has_resumed_ = stored && core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
+  core_->limit_ttls(found->extended_ttls, has_resumed_, strand_.now());
   auto edits = read_definition_folder(options_.settings, &ports_.log);
   if (!edits && !has_resumed_) {
     return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
@@ -81,7 +82,7 @@ void agent_driver::announce_shutdown() {
 void agent_driver::stop(bool is_reload) {
   strand_.stop();
   disk_.stop();
-  snapshot_file_.stop(is_reload ? std::optional{core_->ttls(strand_.now())} : std::nullopt);
+  snapshot_file_.stop(is_reload ? std::optional{core_->ttls(services::ttl_scope::all, strand_.now())} : std::nullopt);
 }
 
 // --- Inputs ---
@@ -177,9 +178,13 @@ check_guard agent_driver::current_guard() const {
 }
 
 void agent_driver::keep_marking_alive() {
-  disk_.post([this] {
-    store_->mark_alive();
-    disk_.at(disk_.now() + std::chrono::seconds{1}, [this] { keep_marking_alive(); });
+  static constexpr std::chrono::seconds interval{1};
+  strand_.post([this] {
+    // Count the coming interval now, so that the TTLs also expire if each process ends before its second mark.
+    disk_.post([this, extended = core_->ttls(services::ttl_scope::extended, strand_.now() + interval)] {
+      store_->mark_alive({extended});
+      disk_.at(disk_.now() + interval, [this] { keep_marking_alive(); });
+    });
   });
 }
 

@@ -23,6 +23,7 @@ constexpr std::string_view instance_key_prefix = "c";
 constexpr std::string_view unchecked_key_prefix = "i";
 
 constexpr std::string_view alive_file = "alive";
+constexpr std::size_t alive_bytes_max = std::size_t{1} << 30U;
 /// An agent that restarts within this time keeps its check results, because the replicas have kept them too.
 constexpr duration short_absence_max = std::chrono::seconds{7};
 
@@ -141,7 +142,11 @@ result<services::agents::stored_services> service_store::read() {
 
 result<services::agents::stored_services> service_store::load() {
   auto found = read();
-  if (found && !found->is_from_earlier_boot) reset_stale_results(found->records);
+  if (!found || found->is_from_earlier_boot) return found;
+  reset_stale_results(found->records);
+  const auto ttls =
+      os::read_file(directory_ / alive_file, alive_bytes_max).and_then(services::agents::decode_stored_ttls);
+  if (ttls) found->extended_ttls = ttls->extended;
   return found;
 }
 
@@ -165,10 +170,11 @@ void service_store::reset_stale_results(std::vector<catalog::registration>& reco
   if (!changes.empty()) (void)store(changes);  // ignore errors, so that the agent can start with a full disk
 }
 
-void service_store::mark_alive() const {
+void service_store::mark_alive(const services::agents::stored_ttls& ttls) const {
+  const auto path = directory_ / alive_file;
   // Opening the file with O_TRUNC updates its modification time.
-  const os::file_descriptor file{
-      ::open((directory_ / alive_file).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, os::file_mode)};
+  const os::file_descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, os::file_mode)};
+  if (!ttls.extended.empty()) (void)os::write_all(file.get(), encode(ttls), path);
 }
 
 result<void> service_store::store(const std::vector<services::agents::stored_change>& changes) {

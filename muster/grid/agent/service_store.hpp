@@ -15,8 +15,8 @@ namespace muster::grid::agent {
 ///
 /// The key `boot` holds the kernel's boot id at the last write. Every other key is `c` followed by an instance's id,
 /// and holds that instance in the format of the registry's database rows. Each value ends with its checksum. Release
-/// 0.3.0 wrote no checksums, and used `i` instead of `c`. The modification time of the empty file `alive` shows how
-/// long the agent was down.
+/// 0.3.0 wrote no checksums, and used `i` instead of `c`. The modification time of the file `alive` shows how long
+/// the agent was down. That file is empty, or holds `stored_ttls`.
 class service_store {
  public:
   /// Creates the directory and the file if they are missing. If the file is corrupt, it keeps a copy, continues with
@@ -28,9 +28,9 @@ class service_store {
   [[nodiscard]] result<services::agents::stored_services> load();
   /// Writes the changes atomically and durably. Fails with `storage_full` or `io_error`.
   [[nodiscard]] result<void> store(const std::vector<services::agents::stored_change>& changes);
-  /// Records that the agent is running, by touching the file `alive`. Call it every second. The file is not synced,
+  /// Records that the agent is running, by rewriting the file `alive`. Call it every second. The file is not synced,
   /// because all check results are discarded after a reboot anyway.
-  void mark_alive() const;
+  void mark_alive(const services::agents::stored_ttls& ttls) const;
 
  private:
   [[nodiscard]] result<services::agents::stored_services> read();

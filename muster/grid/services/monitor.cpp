@@ -307,22 +307,26 @@ void monitor::grant_full_time() {
   of_probes_.restart(now_);
 }
 
-ttl_remainders monitor::remainders(instant now) const {
+ttl_remainders monitor::remainders(ttl_scope scope, instant now) const {
   ttl_remainders out;
   for (const auto& [key, one] : watches_) {
-    if (!one.has_ttl() || one.due_at == instant_never) continue;
+    if (!one.has_ttl() || one.due_at == instant_never || (scope == ttl_scope::extended && one.grants == 0)) continue;
     out.emplace(one.check->definition.id, (one.due_at - now) / milliseconds{1});
   }
   return out;
 }
 
-void monitor::resume(const ttl_remainders& left, instant now) {
+void monitor::resume(const ttl_remainders& left, ttl_scope scope, instant now) {
   now_ = now;
   for (const auto& [id, left_ms] : left) {
     const auto found = watches_.find(watch_key(id));
     if (found == watches_.end() || !found->second.has_ttl()) continue;
     auto& one = found->second;
     one.due_at = now + milliseconds{std::clamp<std::int64_t>(left_ms, 0, one.check->definition.interval_ms)};
+    if (scope == ttl_scope::extended) {
+      one.grants = 1;
+      if (left_ms <= 0) expire(one);  // before the first answer, because this process may be short-lived too
+    }
     arm(one);
   }
 }

@@ -28,6 +28,9 @@ struct proposal {
 /// The milliseconds that each running TTL has left, by the id of its check.
 using ttl_remainders = std::map<std::string, std::int64_t>;
 
+/// Selects all running TTLs, or only those that a start or a stall has *extended* since their last renewal.
+enum class ttl_scope : std::uint8_t { all, extended };
+
 /// The latest results of the checks whose stored output is older, by the id of the check.
 using unstored_results = catalog::named_map<catalog::check_result>;
 
@@ -56,9 +59,9 @@ class monitor {
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready() { return std::exchange(ready_, {}); }
 
-  /// The remaining time of each TTL. After a reload, pass the result to the new monitor's `resume`.
-  [[nodiscard]] ttl_remainders remainders(instant now) const;
-  void resume(const ttl_remainders& left, instant now);
+  /// The remaining time of the TTLs. Pass the result, with the same scope, to `resume` of the next process's monitor.
+  [[nodiscard]] ttl_remainders remainders(ttl_scope scope, instant now) const;
+  void resume(const ttl_remainders& left, ttl_scope scope, instant now);
 
   [[nodiscard]] const unstored_results& unstored() const noexcept { return unstored_; }
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -77,7 +80,7 @@ class monitor {
     instant silent_since{instant_never};
     instant unchecked_since{instant_never};  ///< since when this process has been unable to run the check
     output_backoff outputs{};
-    int grants{0};  ///< how often in a row the TTL was restarted because the master had stalled
+    int grants{0};  ///< how often the TTL was extended since its last renewal
     int streak{0};  ///< consecutive successful probes if positive; consecutive failures if negative
 
     [[nodiscard]] bool has_ttl() const noexcept { return check->definition.kind == catalog::check_kind::ttl; }

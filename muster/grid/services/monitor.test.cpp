@@ -141,6 +141,19 @@ TEST_F(a_master, forgives_its_own_stall_but_not_for_ever) {
   }
 }
 
+TEST_F(a_master, continues_an_extended_ttl_and_lists_it_until_it_is_renewed_or_has_expired) {
+  for (const auto* id : {"alive", "dead", "reloaded"}) add(id);
+  master.resume({{"alive", 3000}, {"dead", 3000}, {"removed", 3000}}, ttl_scope::extended, now);
+  master.resume({{"reloaded", 5000}}, ttl_scope::all, now);
+  run(1s);
+  request(catalog::report_check{"alive"});
+  EXPECT_EQ(master.remainders(ttl_scope::extended, now), (ttl_remainders{{"dead", 2000}}));
+  run(3s);
+  EXPECT_EQ(status("dead"), "critical");
+  EXPECT_EQ(master.remainders(ttl_scope::extended, now), ttl_remainders{});
+  EXPECT_EQ(master.remainders(ttl_scope::all, now), (ttl_remainders{{"alive", 7000}, {"reloaded", 1000}}));
+}
+
 TEST_F(a_master, lets_another_host_take_an_id_only_after_its_expiry) {
   add("a");
   for (int second = 0; second <= 10; ++second, run(1s)) {

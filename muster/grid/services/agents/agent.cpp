@@ -55,7 +55,7 @@ bool agent::restore(stored_snapshot stored, std::int64_t wall_clock_ms, instant 
   };
   const bool is_reload = stored.is_handed_over && age_of(stored.saved_at_ms) < reload_time_max;
   stored.is_handed_over = is_reload;
-  if (is_reload) local_.resume_ttls(stored.ttls, now);
+  if (is_reload) local_.resume_ttls(stored.ttls, ttl_scope::all, now);
   if (!stored.facts) {
     if (is_reload) start_ends_at_ = instant_never;
     return is_reload;
@@ -74,6 +74,11 @@ bool agent::restore(stored_snapshot stored, std::int64_t wall_clock_ms, instant 
   facts_ = std::make_shared<const grid_facts>(*std::move(stored.facts));
   mirror_.restore(std::move(stored), now);
   return is_reload;
+}
+
+void agent::limit_ttls(ttl_remainders extended, bool is_reload, instant now) {
+  if (!is_reload) extended.merge(ttls(ttl_scope::all, now));
+  local_.resume_ttls(extended, ttl_scope::extended, now);
 }
 
 // --- Replicas ---

@@ -48,8 +48,11 @@ class agent {
   /// Restores the saved service data, from which the agent answers until a replica has sent newer data. Call it before
   /// any other function. Returns true if the data was saved moments ago, for a reload of the agent.
   bool restore(stored_snapshot stored, std::int64_t wall_clock_ms, instant now);
-  /// Returns the remaining time of each TTL check, to be saved in `stored_snapshot::ttls`.
-  [[nodiscard]] ttl_remainders ttls(instant now) const { return local_.ttls(now); }
+  /// Call it after `restore`. A start extends each TTL to its full time, because renewals may have failed while the
+  /// agent was down. The TTLs in `extended` only continue, or frequent restarts would keep a dead program passing.
+  void limit_ttls(ttl_remainders extended, bool is_reload, instant now);
+  /// Returns the remaining times to be saved in `stored_snapshot::ttls` or in `stored_services::extended_ttls`.
+  [[nodiscard]] ttl_remainders ttls(ttl_scope scope, instant now) const { return local_.ttls(scope, now); }
   void handle_session(const session_event& happened, instant now);
   /// Applies a caller's edit of the services registered at this agent. Fails if the edit is invalid, cannot be stored,
   /// or uses a name that is reserved for a deployed service. Only the replicas know the reserved ids, so those are not

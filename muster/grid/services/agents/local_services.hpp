@@ -27,6 +27,7 @@ struct stored_change {
 struct stored_services {
   std::vector<catalog::registration> records{};
   bool is_from_earlier_boot{false};  ///< the machine has rebooted, so the stored check results are invalid
+  ttl_remainders extended_ttls{};    ///< the TTLs that an earlier start has extended since their last renewal
 };
 
 /// Conditions of the machine that take all of the agent's instances out of service. They are not stored.
@@ -70,8 +71,8 @@ class local_services {
   void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now);
   void handle_machine(machine_state state);
-  void resume_ttls(const ttl_remainders& left, instant now) { monitor_.resume(left, now); }
-  [[nodiscard]] ttl_remainders ttls(instant now) const { return monitor_.remainders(now); }
+  void resume_ttls(const ttl_remainders& left, ttl_scope scope, instant now) { monitor_.resume(left, scope, now); }
+  [[nodiscard]] ttl_remainders ttls(ttl_scope scope, instant now) const { return monitor_.remainders(scope, now); }
 
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;

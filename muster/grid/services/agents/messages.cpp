@@ -65,10 +65,12 @@ bool grid_facts::lets_register(std::string_view token_hash) const {
 bytes encode(const from_agent& message) { return write_message(message); }
 bytes encode(const to_agent& message) { return write_message(message); }
 bytes encode(const stored_snapshot& stored) { return write_message(stored); }
+bytes encode(const stored_ttls& stored) { return write_message(stored); }
 
 result<from_agent> decode_from_agent(byte_view input) { return read_message<from_agent>(input); }
 result<to_agent> decode_to_agent(byte_view input) { return read_message<to_agent>(input); }
 result<stored_snapshot> decode_stored_snapshot(byte_view input) { return read_message<stored_snapshot>(input); }
+result<stored_ttls> decode_stored_ttls(byte_view input) { return read_message<stored_ttls>(input); }
 
 std::uint64_t hash_of_name(std::string_view name) {
   std::uint64_t hash = 0;

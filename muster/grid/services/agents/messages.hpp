@@ -239,6 +239,11 @@ using to_agent =
 
 // --- What an agent saves on disk for its next start ---
 
+/// The content of the file `alive`.
+struct stored_ttls {
+  std::map<std::string, std::int64_t> extended{};  ///< see `stored_services::extended_ttls`
+};
+
 struct stored_snapshot {
   std::int64_t saved_at_ms{0};
   std::int64_t last_contact_ms{0};
@@ -260,10 +265,12 @@ struct outgoing {
 [[nodiscard]] bytes encode(const from_agent& message);
 [[nodiscard]] bytes encode(const to_agent& message);
 [[nodiscard]] bytes encode(const stored_snapshot& stored);
+[[nodiscard]] bytes encode(const stored_ttls& stored);
 /// The decoders accept untrusted input, and fail with `corrupt` if it is malformed.
 [[nodiscard]] result<from_agent> decode_from_agent(byte_view input);
 [[nodiscard]] result<to_agent> decode_to_agent(byte_view input);
 [[nodiscard]] result<stored_snapshot> decode_stored_snapshot(byte_view input);
+[[nodiscard]] result<stored_ttls> decode_stored_ttls(byte_view input);
 
 /// Hashes an agent's name. Every release must compute the same value, because digests from different replicas are
 /// compared, and the node id that Consul's clients see is derived from it.

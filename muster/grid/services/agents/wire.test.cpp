@@ -199,6 +199,11 @@ TEST(agent_wire, stored_snapshot_has_the_bytes_of_format_1) {
   expect_golden_bytes<stored_snapshot>("agents-2", {{"stored_knowledge", stored}}, encode, decode_stored_snapshot);
 }
 
+TEST(agent_wire, stored_ttls_have_the_bytes_of_format_1) {
+  const stored_ttls stored{.extended = {{"c", 7}}};
+  expect_golden_bytes<stored_ttls>("alive-1", {{"extended_ttls", stored}}, encode, decode_stored_ttls);
+}
+
 TEST(agent_wire, every_kind_of_message_and_every_golden_message_has_a_sample) {
   EXPECT_EQ(count_kinds(golden_from_agent()) + count_kinds(golden_to_confirmer()), std::variant_size_v<from_agent>);
   EXPECT_EQ(count_kinds(golden_to_agent()) + count_kinds(golden_from_confirmer()) + count_kinds(golden_staleness()),
