@@ -41,7 +41,7 @@ class AgentsTest(BootstrappedGridTest):
         self.deploy("trial")
         self.assertIn("add application gone; deploys gone-1 on n\nremove application trial\n",
                       self.backup("restore", "--dry-run"))
-        self.assertIn("need --force", self.backup("restore", status=1))
+        self.assertRegex(self.backup("restore", status=1), "need --force.*--app")
         self.assertEqual(self.applications(), ["trial", "web"])
         self.backup("restore", "--app", "gone")
         self.assertEqual(self.applications(), ["gone", "trial", "web"])

@@ -103,7 +103,8 @@ result<void> check_consent(std::span<const restore_step> steps, const grid::cata
                            const operate::command_line& line, const operate::api_client& master) {
   if (!option_of(line, "force") && std::ranges::any_of(steps, &restore_step::removes)) {
     return fail(errc::conflict,
-                "the restore would remove entries that are not in the backup, and such removals need --force");
+                "the restore would remove entries that are not in the backup, and such removals need --force; to "
+                "restore one application and remove no other, use --app");
   }
   if (option_of(line, "allow-down")) return {};
   std::set<std::string> absent;
