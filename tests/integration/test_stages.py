@@ -98,6 +98,11 @@ class StagesTest(unittest.TestCase):
         self.assertEqual((summary["docs"], summary["test"]), ("FAILED", "passed"))
         self.assertEqual(self.run_stages("--status", status=1)["docs"], "due")
 
+    def test_the_end_of_a_run_shows_why_an_earlier_stage_has_failed(self):
+        (self.checkout / "build/check").write_text("echo 'a header is missing' >&2; exit 1")
+        self.run_stages(status=1)
+        self.assertIn("a header is missing", self.output.partition("==== Stage tsan-actors")[2])
+
     def test_a_stage_that_has_passed_counts_in_each_checkout_of_the_same_content_and_in_no_other(self):
         self.run_stages("asan")
         self.checkout = shutil.copytree(self.checkout, self.folder / "clone", ignore=shutil.ignore_patterns("build"))
