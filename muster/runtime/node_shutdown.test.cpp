@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "muster/actor/coroutine.hpp"
+#include "muster/actor/kernel/kernel_state.hpp"
 #include "muster/runtime/programs.test.hpp"
 
 namespace muster::node_shutdown_tests {
