@@ -38,7 +38,9 @@ class CheckTest(ServiceTest):
             self.check("b", TCP=f":{web.server_port}", DeregisterCriticalServiceAfter="1s")
             self.agent.wait_health({"a": "passing", "b": "passing"})
         self.agent.wait_health({"a": "critical"})
-        self.assertIn("refused", self.wait_problems("service_unavailable web")["service_unavailable web"])
+        # The first failure may be a reset, if the port was closed during a probe.
+        wait_until(lambda: "refused" in self.wait_problems("service_unavailable web")["service_unavailable web"],
+                   "the problem names the refused connection")
 
     def test_a_certificate_is_verified_unless_the_check_says_otherwise(self):
         self.start_replicas()
