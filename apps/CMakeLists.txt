@@ -49,5 +49,5 @@ if(MUSTER_TESTS)
   muster_test(apps_test LABEL apps SOURCES ${tests} LIBRARIES muster_apps)
   muster_compile_together(apps_test tool_command_line.test.cpp daemons/registry_command_line.test.cpp
       commands/receptionist/receptionist_command_line.test.cpp)
-  target_compile_definitions(apps_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
+  muster_test_path(MUSTER_DOCS ${PROJECT_SOURCE_DIR}/docs commands/receptionist/console.test.cpp tree/command_tree.test.cpp)
 endif()

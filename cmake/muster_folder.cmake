@@ -158,9 +158,8 @@ function(muster_folder)
   endif()
 endfunction()
 
-# muster_golden(<target>): gives a test program the path of tests/golden. Does nothing if tests are not built.
-function(muster_golden target)
-  if(TARGET ${target})
-    target_compile_definitions(${target} PRIVATE MUSTER_GOLDEN="${PROJECT_SOURCE_DIR}/tests/golden")
-  endif()
+# muster_test_path(<macro> <path> file...): defines the macro as that path for these sources alone. If all sources of a
+# program had it, their commands would differ between checkouts, and the compiler cache could not share their objects.
+function(muster_test_path macro path)
+  set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_DEFINITIONS ${macro}="${path}")
 endfunction()

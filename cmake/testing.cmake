@@ -58,6 +58,11 @@ if(MUSTER_PCH)
       <gtest/gtest.h> <rapidcheck.h> <rapidcheck/gtest.h> <chrono> <map> <optional> <string> <vector>)
 endif()
 
+add_library(muster_test_golden STATIC EXCLUDE_FROM_ALL tests/support/golden.cpp)
+target_link_libraries(muster_test_golden PRIVATE muster_base muster_warnings GTest::gtest)
+target_compile_options(muster_test_golden PRIVATE ${MUSTER_TEST_OPTIONS})
+muster_test_path(MUSTER_GOLDEN ${PROJECT_SOURCE_DIR}/tests/golden tests/support/golden.cpp)
+
 # RapidCheck tries each property 100 times by default. Sanitizer builds use fewer tries, because each takes ten times as
 # long and the first few find the errors. ThreadSanitizer gets the fewest: it is the slowest, and the code that these
 # properties test runs on one thread anyway.
@@ -101,7 +106,7 @@ function(muster_test target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "BUSY" "LABEL" "SOURCES;LIBRARIES;PROPERTIES")
   add_executable(${target} ${MUSTER_ON_DEMAND} ${arg_SOURCES})
   target_link_libraries(${target} PRIVATE
-      muster_warnings ${arg_LIBRARIES} GTest::gtest_main GTest::gtest GTest::gmock rapidcheck_gtest)
+      muster_warnings ${arg_LIBRARIES} muster_test_golden GTest::gtest_main GTest::gtest GTest::gmock rapidcheck_gtest)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${target} PRIVATE ${MUSTER_TEST_OPTIONS})
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

@@ -1,2 +1,1 @@
 muster_folder(TOGETHER BUSY DEPENDS actor membership gossip links)
-muster_golden(cluster_test)

@@ -1,2 +1,1 @@
 muster_folder(TOGETHER COLD DEPENDS receptionist)
-muster_golden(discovery_test)

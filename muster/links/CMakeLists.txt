@@ -1,2 +1,1 @@
 muster_folder(TOGETHER BUSY DEPENDS base)
-muster_golden(links_test)

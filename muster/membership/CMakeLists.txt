@@ -1,2 +1,1 @@
 muster_folder(TOGETHER BUSY BUSY_TESTS DEPENDS base)
-muster_golden(membership_test)

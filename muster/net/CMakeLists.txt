@@ -1,2 +1,1 @@
 muster_folder(THREADS TOGETHER ALONE event_loop.cpp DEPENDS cluster os LIBRARIES OpenSSL::SSL)
-muster_golden(net_test)

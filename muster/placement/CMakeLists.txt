@@ -1,2 +1,1 @@
 muster_folder(TOGETHER BUSY DEPENDS receptionist)
-muster_golden(placement_test)

@@ -1,2 +1,1 @@
 muster_folder(TOGETHER DEPENDS receptionist)
-muster_golden(routing_test)

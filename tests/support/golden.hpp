@@ -2,11 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <charconv>
-#include <cstdint>
-#include <fstream>
 #include <map>
-#include <sstream>
 #include <string>
 
 #include <fmt/ranges.h>
@@ -20,29 +16,7 @@ namespace muster::tests {
 /// Reads tests/golden/NAME.hex, which has the encoded messages of one version of a protocol. All later versions of the
 /// program must be able to decode them. A line `[name]` begins a message, whose bytes follow as pairs of hexadecimal
 /// digits. Comments begin with #.
-[[nodiscard]] inline std::map<std::string, bytes> golden(const std::string& name) {
-  std::map<std::string, bytes> out;
-  std::ifstream file{MUSTER_GOLDEN "/" + name + ".hex"};
-  EXPECT_TRUE(file) << "tests/golden/" << name << ".hex cannot be read";
-  bytes* current = nullptr;
-  for (std::string line; std::getline(file, line);) {
-    std::istringstream words{line.substr(0, line.find('#'))};
-    for (std::string word; words >> word;) {
-      if (word.front() == '[') {
-        const auto [entry, is_new] = out.try_emplace(word.substr(1, word.size() - 2));
-        EXPECT_TRUE(is_new) << word << " appears twice in " << name;
-        current = &entry->second;
-        continue;
-      }
-      std::uint8_t octet = 0;
-      const auto [end, status] = std::from_chars(word.data(), word.data() + word.size(), octet, 16);
-      const bool is_pair = word.size() == 2 && status == std::errc{} && end == word.data() + word.size();
-      EXPECT_TRUE(is_pair && current != nullptr) << name << ": " << word;
-      if (is_pair && current != nullptr) current->push_back(octet);
-    }
-  }
-  return out;
-}
+[[nodiscard]] std::map<std::string, bytes> golden(const std::string& name);
 
 /// Expects that tests/golden/NAME.hex has exactly these messages. Each message must encode to the file's bytes, and
 /// those bytes must decode to the message.

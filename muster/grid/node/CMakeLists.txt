@@ -1,2 +1,1 @@
 muster_folder(TOGETHER COLD THREADS processes DEPENDS grid/catalog grid/lineage grid/trust os LIBRARIES PkgConfig::XXHASH)
-muster_golden(node_test)

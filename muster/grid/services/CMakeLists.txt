@@ -1,2 +1,1 @@
 muster_folder(TOGETHER DEPENDS grid/deployment grid/daemon discovery)
-muster_golden(services_test)

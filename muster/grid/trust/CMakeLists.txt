@@ -1,2 +1,1 @@
 muster_folder(TOGETHER DEPENDS base)
-muster_golden(trust_test)
