@@ -17,10 +17,15 @@ include(release_flags)
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  # ccache does not recognise GCC by the name c++, and would reuse a precompiled header only with equal file times.
+  set(compiler_type auto)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set(compiler_type gcc)
+  endif()
   # Paths below the checkout are hashed relative to it, so two checkouts of the same sources share the cache.
   # In ccache's depend mode they would not, because the files of a unity build have absolute paths in them.
   set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env
+      ${CMAKE_COMMAND} -E env CCACHE_COMPILERTYPE=${compiler_type}
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros
       ${CCACHE_PROGRAM})
   add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
