@@ -113,7 +113,7 @@ class an_exit : public ::testing::Test {
 
   static node& global_node() {
     ::alarm(60);
-    static node host{{}, {.log = nullptr, .shutdown_timeout = 1h}};
+    static node host{{.holds_readiness = true}, {.log = nullptr, .shutdown_timeout = 1h}};
     return host;
   }
 };
@@ -121,7 +121,12 @@ class an_exit : public ::testing::Test {
 TEST_F(an_exit, in_a_handler_does_not_hang_a_program_with_a_global_node) {
   for (const auto threads : {actor_threads::shared, actor_threads::blocking, actor_threads::own}) {
     const auto program = [threads] {
-      global_node().spawn<int>({.threads = threads}, [](int status) { std::exit(status); }).tell(3);
+      const auto exit_during_run = [](int status) {
+        // `exit` destroys the node, so the main thread must have made its last call of it. `run` makes the node ready.
+        const bool is_running = eventually([] { return global_node().cluster()->why_not_ready().empty(); });
+        std::exit(is_running ? status : 1);
+      };
+      global_node().spawn<int>({.threads = threads}, exit_during_run).tell(3);
       std::exit(global_node().run());
     };
     EXPECT_EXIT(program(), ExitedWithCode(3), "");
