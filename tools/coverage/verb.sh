@@ -49,7 +49,7 @@ verb_coverage() {
     shift 2
   fi
   [ $# -eq 0 ] || usage_error "unknown argument \"$1\""
-  setup build test clang coverage
+  setup build test clang
   need_test_servers
   build coverage
   with_lock test run_tests_for_coverage "$filter"
