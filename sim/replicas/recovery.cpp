@@ -112,6 +112,14 @@ void recovery::force_failover() {
   if (!wait_until([this] { return has_converged_on_holder(); }, round_timeout)) follow_refusal_advice();
 }
 
+node_index recovery::serving_master() {
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    const auto* replica = cluster_.at(i).replica();
+    if (replica != nullptr && replica->basic_status().accepts_changes) return i;
+  }
+  return master_;
+}
+
 void recovery::check_handover() {
   const node_index successor = cluster_.random().below(cluster_.size());
   cluster_.begin_calls();
@@ -119,7 +127,7 @@ void recovery::check_handover() {
     // It is asked again if the successor has just dropped out, or an earlier promotion has not ended yet.
     const auto* replica = cluster_.at(successor).replica();
     if (replica != nullptr && replica->basic_status().accepts_changes) return true;
-    cluster_.issue(master_, {command::kind::promote, cluster_.at(successor).name()});
+    cluster_.issue(serving_master(), {command::kind::promote, cluster_.at(successor).name()});
     return false;
   };
   for (int i = 0; i < 5; ++i) cluster_.call(master_);

@@ -44,6 +44,9 @@ class recovery {
   /// copy of the master's database. A master that has stepped down restarts with --force.
   void follow_refusal_advice();
   void check_change_succeeds();
+  /// The replica that accepts changes, or `master_` if none does. The two can differ even after the faults have ended,
+  /// because a master whose disk was full hands over as soon as automatic failover is resumed.
+  [[nodiscard]] node_index serving_master();
   /// Under load, the master hands over to a random replica.
   void check_handover();
   /// While the arbiter refuses writes, no slave leaves the master, and changes succeed.

@@ -51,11 +51,16 @@ TEST(simulation, final_check_waits_for_the_restart_of_a_master_whose_disk_failed
   EXPECT_EQ(run_seed(/*seed=*/7822, {.has_commands = false}).violation, "");
 }
 
-/// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
 TEST(simulation, does_not_blame_the_arbiter_for_a_fault_that_has_waited_for_the_next_change) {
   EXPECT_EQ(run_seed(785, {.has_arbiter = true, .has_commands = false}).violation, "");
 }
 
+TEST(simulation, final_handover_does_not_keep_asking_a_master_that_has_left_because_of_its_full_disk) {
+  // The defect loses nothing with this seed. It only leads the run into this situation.
+  EXPECT_EQ(run_seed(/*seed=*/98, {.defect = sabotage::record_lacks_serial, .has_arbiter = true}).violation, "");
+}
+
+/// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
 class sabotaged_simulation : public ::testing::TestWithParam<sabotage> {};
 
 TEST_P(sabotaged_simulation, is_detected) {
