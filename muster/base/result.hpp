@@ -21,7 +21,12 @@ using result = std::expected<T, error>;
 /// Makes a failed `result` from a code and a formatted message.
 template <typename... Args>
 [[nodiscard]] std::unexpected<error> fail(errc code, fmt::format_string<Args...> message_format, Args&&... args) {
+  // fmt 12.2 deprecates the conversion to a string view, and fmt 9 (Debian 12) has no `get`.
+#if FMT_VERSION >= 120000
+  return format_failure(code, message_format.get(), fmt::make_format_args(args...));
+#else
   return format_failure(code, message_format, fmt::make_format_args(args...));
+#endif
 }
 
 /// Passes an error on unchanged.
