@@ -5,11 +5,14 @@
 #include "muster/actor/room.hpp"
 
 namespace muster::coroutine_tests {
-namespace {
 
+// With internal linkage, GCC warns about the frame of the coroutine `write_behind` (-Wsubobject-linkage).
 struct price {
   using reply = int;
 };
+
+namespace {
+
 using ref = actor_ref<std::string>;
 
 /// Runs the same function for each message and for the hooks, which it names in angle brackets. It answers a `price`
