@@ -1,6 +1,7 @@
 """Commands keep working, or end and say why, when the master hangs or has stepped down."""
 
 import contextlib
+import json
 import os
 import re
 import unittest
@@ -65,6 +66,11 @@ class HangingMasterTest(unittest.TestCase):
         words = line.format(x=name or way, folder=self.folder).split()
         return "env", f"MUSTER_TOKEN={self.token}", MUSTER, *words, *self.ways[way], TIMEOUT
 
+    def is_master_done_writing(self):
+        """A second after a change, the master stores that the change is acknowledged."""
+        stored = json.loads(muster("db", "stat", self.master.data / "registry", "--json"))
+        return stored["acknowledged"] == stored["last_change"]
+
     def start_running_commands(self):
         running = {}
         for way in self.ways:
@@ -128,6 +134,7 @@ class HangingMasterTest(unittest.TestCase):
             with self.subTest(way):
                 wait_until(lambda way=way: run(*self.command("token create first-{x}", way)).returncode == 0,
                            "it works")
+                wait_until(self.is_master_done_writing, "no other write can hang before the change")
                 with hang_disk(self.master):
                     result = run(*self.command("token create {x}", way))
                 self.assertEqual(result.returncode, 1)
